@@ -164,7 +164,7 @@ describe("the allow list", () => {
     ["a name of the metadata service", named("169.254.169.254"), "address-refused"],
     ["a name of the API server", named("192.0.2.80"), "address-refused"],
     ["the same in IPv6", named("::ffff:192.0.2.80"), "address-refused"],
-    ["a name that nobody has", { ...named(), resolve: noName }, "not-resolved"],
+    ["a name that does not resolve", { ...named(), resolve: noName }, "not-resolved"],
     ["a silent name server", { ...named(), resolve: silent, timeoutMs: 300 }, "timed-out"],
     ["no https", { keys: { url: "http://127.0.0.1" } }, "bad-url"],
     ["credentials in the URL", { keys: { url: "https://a:b@127.0.0.1" } }, "bad-url"],

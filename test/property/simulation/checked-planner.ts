@@ -41,7 +41,10 @@ export class CheckedPlanner {
     return summary;
   }
 
-  /** The planner remembers manifests of revisions that were active. Where it does not ask, the full plan gets what Git has. */
+  /**
+   * The incremental planner remembers the manifests of earlier revisions. Where it sends no query,
+   * the full plan gets the manifest from Git.
+   */
   #findUnasked(text: string, { queries }: Plan): Manifest | undefined {
     const [key, commit] = text.split("\n");
     if (queries.some(({ ask, ref }) => ask === "manifest-at" && objectKey(ref.id) === key)) {

@@ -16,10 +16,10 @@ import {
 } from "./desired-spec.ts";
 import type { Random } from "./random.ts";
 
-/** What Git says at one commit. */
+/** The desired state at one commit. */
 export interface Commit {
   readonly revision: string;
-  /** By index; `undefined`: Git does not have it. */
+  /** By object index. `undefined` if the object is not in Git. */
   readonly edits: readonly (DesiredSpec | undefined)[];
   readonly manifests: readonly Manifest[];
   readonly desired: DesiredState;
@@ -32,13 +32,13 @@ const KINDS: readonly [SimKind, ...SimKind[]] = [
   "Deployment.apps",
 ];
 
-/** Configurations of an object. */
+/** The number of different configurations per object. */
 const CONFIGS = 3;
 
-/** Highest minor version of the play; the lowest is 1. */
+/** The highest minor version. The lowest is 1. */
 const VERSION_MAX = 4;
 
-/** Two to six objects; smaller stacks are looked at more often, because they show more in less time. */
+/** Two to six objects. Small stacks are more likely, because they find more bugs per second. */
 export function drawRoles(dice: Random): readonly Role[] {
   const count = dice.chance(0.9) ? 2 + dice.int(2) : 2 + dice.int(5);
   return Array.from({ length: count }, (_, index) => ({ index, kind: dice.pick(KINDS) }));
@@ -49,20 +49,20 @@ export function drawVersion(dice: Random): number {
 }
 
 export interface CommitOptions {
-  /** Versions that can be had together. */
+  /** The versions are compatible with each other. */
   readonly isSatisfiable: boolean;
-  /** Nothing in it hangs for good. */
+  /** No rollout hangs forever. */
   readonly isGood: boolean;
-  /** All of it is taken away, as by a wrong path. */
+  /** All objects are removed, as by a wrong source path. */
   readonly isEmpty?: boolean;
   /**
-   * The highest version that each object runs; ranges let that be. Else there may be no order at all: a target goes down only after
-   * what runs above it, and that may come after the very dependent whose range waits for the lower version.
+   * The highest version that each object runs, which ranges must include. Otherwise there may be no
+   * valid order: a target is downgraded only after its dependents, and one of those may wait for
+   * the dependent whose range needs the lower version.
    */
   readonly running?: readonly number[];
 }
 
-/** Another commit. */
 export function drawCommit(
   dice: Random,
   roles: readonly Role[],
@@ -75,7 +75,7 @@ export function drawCommit(
     : drawChanges(dice, roles, { before, asked });
 }
 
-/** Most wishes change a little, some objects go, and some come back. */
+/** Changes most specs a little, removes some objects and restores others. */
 function drawChanges(
   dice: Random,
   roles: readonly Role[],
@@ -87,14 +87,14 @@ function drawChanges(
     const last = before?.edits[role.index];
     const one = { role, last, cut, edits: wishes, asked };
     const goes = isToGo(dice, one, before === undefined);
-    // A source without any object is a commit that cannot be had: nothing is deleted for it.
+    // An empty source is not satisfiable, because the agent deletes nothing for it.
     const isKept = asked.isSatisfiable && wishes.length === roles.length - 1 && isEmpty(wishes);
     wishes.push(goes && !isKept ? undefined : drawOne(dice, one));
   }
   return commitOf(roles, wishes);
 }
 
-/** The configuration alone changes: versions and edges stay as they are, where they can be had together. */
+/** Changes only configuration. Versions and edges stay as they are, if they are compatible. */
 function drawConfigs(
   dice: Random,
   roles: readonly Role[],
@@ -119,7 +119,10 @@ function isEmpty(wishes: readonly (DesiredSpec | undefined)[]): boolean {
   return wishes.every((wish) => wish === undefined);
 }
 
-/** What is there mostly stays; what is gone comes back now and then. The target of a cut stays, to be lowered. */
+/**
+ * Existing objects usually stay, and removed ones sometimes return. The target of a cut stays, so
+ * that it can be downgraded.
+ */
 function isToGo(dice: Random, { role, last, cut }: SpecOptions, isFirst: boolean): boolean {
   const stays = dice.chance(isFirst || last !== undefined ? 0.87 : 0.35);
   if (cut?.target === role.index) return false;
@@ -130,7 +133,7 @@ interface SpecOptions {
   readonly role: Role;
   readonly last: DesiredSpec | undefined;
   readonly cut: Cut | undefined;
-  /** Of the objects before it. */
+  /** The specs of the objects with a lower index. */
   readonly edits: readonly (DesiredSpec | undefined)[];
   readonly asked: CommitOptions;
 }
@@ -142,7 +145,10 @@ function drawOne(dice: Random, one: SpecOptions): DesiredSpec {
   return asked.isSatisfiable ? satisfiable(dice, wish, one) : wish;
 }
 
-/** A commit that takes an edge away, or the dependent as a whole, and lowers the target at once. */
+/**
+ * A commit that removes an edge, or the whole dependent, and downgrades the target at the same
+ * time.
+ */
 interface Cut {
   readonly dependent: number;
   readonly target: number;
@@ -205,7 +211,10 @@ function drawEdges(dice: Random, { index }: Role): readonly SimEdge[] {
   return edges;
 }
 
-/** As high as its targets let it, or lower; were it never raised with them, everything would sink to the lowest version. */
+/**
+ * Limits the version to that of the targets, and sometimes raises it to theirs. Otherwise all
+ * objects would sink to the lowest version.
+ */
 function satisfiable(
   dice: Random,
   wish: DesiredSpec,
@@ -217,7 +226,7 @@ function satisfiable(
   return lowered(raised, wishes, asked);
 }
 
-/** No higher than its targets let it, and without edges to what is not there. */
+/** Limits the version to that of the targets, and drops edges to missing objects. */
 function lowered(
   wish: DesiredSpec,
   earlier: readonly (DesiredSpec | undefined)[],
@@ -241,7 +250,7 @@ function limitsOf(
     .flatMap(({ target }) => earlier[target]?.version ?? []);
 }
 
-/** One list for all: the catalogue is resolved once for each. */
+/** Shared, because the catalogue is resolved once per list. */
 const NO_ASSOCIATIONS: readonly Association[] = [];
 
 function commitOf(roles: readonly Role[], wishes: readonly (DesiredSpec | undefined)[]): Commit {
@@ -255,7 +264,7 @@ function commitOf(roles: readonly Role[], wishes: readonly (DesiredSpec | undefi
   return { revision, edits: wishes, manifests, desired: { revision, manifests: sorted, graph } };
 }
 
-/** Somebody else's patch of a live spec. */
+/** A random edit of a live spec by a user. */
 export function drawEdit(dice: Random, role: Role): JsonObject {
   const what = dice.int(10);
   if (what < 6) return editVersion(role, drawVersion(dice));

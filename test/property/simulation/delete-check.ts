@@ -5,21 +5,21 @@ import { revisionText } from "./desired-spec.ts";
 import type { Moment } from "./observer.ts";
 import type { SimObject } from "./sim-object.ts";
 
-/** A delete of ours as the observer sees it, just before it takes effect. */
+/** A delete by the agent, just before it takes effect. */
 export interface ObservedDelete {
   readonly object: SimObject;
-  /** In force when it was decided. */
+  /** The commit that was active when the delete was planned. */
   readonly commit: Commit | undefined;
-  /** It names the object that was read, and which state of it. */
+  /** The request has uid and resourceVersion preconditions. */
   readonly isGuarded: boolean;
   readonly others: readonly SimObject[];
-  /** How another object was since the writer last read it. */
+  /** The states of another object since the agent last read it. */
   readonly since: (object: SimObject) => readonly Moment[];
 }
 
 /**
- * What is wrong with a delete: only members go that Git no longer has, none for an empty source, and none before everything that
- * depends on it is gone or runs without it.
+ * Returns the rules that a delete breaks. The object must be ours and removed from Git, the source
+ * must not be empty, and every dependent must be gone or run without it.
  */
 export function checkDelete(seen: ObservedDelete): readonly string[] {
   const { object, commit, isGuarded } = seen;
@@ -48,14 +48,17 @@ function judgeDependent(
   if (wish?.edges.some(({ target }) => target === index) === true) {
     return [`although o${other.role.index} depends on it in Git`];
   }
-  // What is neither in Git nor ours is somebody else's business.
+  // An unmanaged object that is not in Git does not block the delete.
   if (wish === undefined && !isMember(other)) return [];
   const wanted = wish === undefined ? undefined : revisionText(wish);
   const isInUse = since(other).every((each) => isUsing(each, index, wanted));
   return isInUse ? [`before o${other.role.index}, which depends on it`] : [];
 }
 
-/** Pods of an older template count where the newest one is given: where it is held, it may wait for this very delete. */
+/**
+ * Pods of an older template count only once the newest is applied, because a held update may be
+ * waiting for this delete.
+ */
 function isUsing(moment: Moment, target: number, wanted: string | undefined): boolean {
   if (moment.isGone) return false;
   const isUsedByPods = moment.revision === wanted && moment.oldTargets.includes(target);

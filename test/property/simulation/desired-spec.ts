@@ -9,10 +9,10 @@ import {
 import type { ObjectId } from "../../../src/core/model/object/object-id.ts";
 import { idFrom } from "../../support/plan/graph-builders.ts";
 
-/** The kinds of the play: two whose pods cannot be seen, and two whose pods can. */
+/** Two kinds whose pods are not visible to the agent, and two whose pods are. */
 export type SimKind = "Elasticsearch" | "Kibana" | "StatefulSet.apps" | "Deployment.apps";
 
-/** Which object, before anything is known of it. */
+/** The identity of a simulated object. */
 export interface Role {
   readonly index: number;
   readonly kind: SimKind;
@@ -22,12 +22,12 @@ export interface Role {
 export interface SimEdge {
   readonly target: number;
   readonly gate: "lockstep" | "rolled-out" | "exists" | "range";
-  /** Of a range: the lowest and the highest version that fit. */
+  /** For a range gate, the lowest and highest version allowed. */
   readonly from: number;
   readonly to: number;
 }
 
-/** What is asked of an object: by Git, or by the live spec. */
+/** The desired spec of an object, from Git or from the live object. */
 export interface DesiredSpec {
   readonly version: number;
   readonly config: number;
@@ -56,7 +56,7 @@ export function versionText(version: number): string {
   return `9.${version}.0`;
 }
 
-/** The template's part of a wish: pods of another one are old. */
+/** Identifies the pod template. Pods with another revision are old. */
 function revisionOf(wish: DesiredSpec): string {
   return `r${wish.version}-${wish.config}-${wish.isBad ? "bad" : "good"}`;
 }
@@ -81,7 +81,7 @@ export function manifestOf(role: Role, wish: DesiredSpec, roles: readonly Role[]
   return { id, apiVersion, body, location: { file: "stack.yaml", line: 1, column: 1 } };
 }
 
-/** The first lockstep edge that a built-in reference field can say. */
+/** The first lockstep edge that a built-in reference field can express. */
 function referenceOf(role: Role, wish: DesiredSpec, roles: readonly Role[]): number | undefined {
   if (role.kind !== "Kibana") return undefined;
   return wish.edges.find(
@@ -107,19 +107,19 @@ function workloadSpec(app: string, wish: DesiredSpec): JsonObject {
   };
 }
 
-/** `LiveSpec.revision` of an object that was given this wish. */
+/** The `LiveSpec.revision` of an object with this spec. */
 export function revisionText(wish: DesiredSpec): string {
   return `${versionText(wish.version)} ${revisionOf(wish)}`;
 }
 
-/** What a live spec asks for, whoever wrote it. */
+/** The parsed live spec, regardless of its author. */
 export interface LiveSpec {
   readonly version: number;
   readonly revision: string;
   readonly replicas: number;
   readonly isBad: boolean;
   readonly isPaused: boolean;
-  /** What it says that it comes after, whatever the gate. */
+  /** The dependencies that it declares, with any gate. */
   readonly targets: readonly number[];
 }
 
@@ -154,7 +154,7 @@ function parseSpec(live: JsonObject): LiveSpec {
 const AFTER = "lockstep.dev/after";
 
 function targetsOf(live: JsonObject): readonly number[] {
-  // What somebody else wrote there says nothing: the key counts in Git only.
+  // The annotation counts only if it came from Git, so one that a user wrote is ignored.
   const isOurs = listAt(live, "metadata", "managedFields").some(
     (entry) =>
       textAt(entry, "manager") === "lockstep" &&

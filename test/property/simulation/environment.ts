@@ -17,16 +17,16 @@ import { isSettled, podsOf, type SimObject } from "./sim-object.ts";
 import { operate } from "./sim-operator.ts";
 import type { SimServer } from "./sim-server.ts";
 
-/** What everything in a story happens on. */
+/** The state that all events of a scenario act on. */
 export interface SimEnvironment {
   readonly dice: Random;
   readonly server: SimServer;
   readonly commits: Commit[];
-  /** Notes a line of the trace; the text is made only when somebody reads it. */
+  /** Adds a line to the trace. The text is built only when tracing is on. */
   readonly say: (text: () => string) => void;
 }
 
-/** The operators make some moves, of any objects. */
+/** Runs a few operator steps on random objects. */
 export function operateSome(stage: SimEnvironment, timesMax: number): void {
   const times = 1 + stage.dice.int(timesMax);
   for (let time = 0; time < times; time += 1) operateOne(stage, someObject(stage));
@@ -38,10 +38,13 @@ function operateOne({ dice, server, say }: SimEnvironment, object: SimObject): v
   say(() => `  o${object.role.index} is ${briefObject(object)}`);
 }
 
-/** Moves of each operator in a round of the end: few while something waits for them, and else as many as a rollout takes. */
+/**
+ * Operator steps per final round: few while writes wait for them, and otherwise enough for a whole
+ * rollout.
+ */
 const ROUND_MOVES = { waiting: 14, written: 100 } as const;
 
-/** A round of the end. */
+/** Runs all operators for one round of the final convergence. */
 export function operateAll(stage: SimEnvironment): void {
   const times = isAllWritten(stage) ? ROUND_MOVES.written : ROUND_MOVES.waiting;
   for (const object of stage.server.objects) {
@@ -54,7 +57,7 @@ export function isAllWritten(stage: SimEnvironment): boolean {
   return stage.server.objects.every((each) => isWritten(stage, each));
 }
 
-/** By the truth, it is and runs as Git has it. */
+/** Whether the object's true state matches Git. */
 export function matchesGit(stage: SimEnvironment, object: SimObject): boolean {
   return (
     isWritten(stage, object) && (desiredSpecOf(stage, object) === undefined || isSettled(object))
@@ -85,14 +88,14 @@ export function commitSome(stage: SimEnvironment, asked: CommitOptions): void {
   say(() => `commit ${briefCommit(commit, server.objects)}`);
 }
 
-/** A commit as people make them: most can be had, some are bad, and now and then one has nothing in it. */
+/** A random commit. Most are satisfiable, some never get ready, and a few are empty. */
 export function commitAny(stage: SimEnvironment): void {
   const what = stage.dice.int(100);
   const isGood = stage.dice.chance(0.6);
   commitSome(stage, { isSatisfiable: what < 85, isGood, isEmpty: what >= 96 });
 }
 
-/** Watches begin to lag, each for itself, or catch up. */
+/** Makes random watches start lagging, or catch up. */
 export function lag(
   { dice, say }: SimEnvironment,
   followings: Iterable<{ isLagging: boolean }>,
@@ -103,7 +106,10 @@ export function lag(
   }
 }
 
-/** Somebody else creates, deletes or edits; or sets several versions at once, as who rolls back by hand. */
+/**
+ * A user creates, deletes or edits an object, or sets several versions at once, as in a manual
+ * rollback.
+ */
 export function editExternally(stage: SimEnvironment): void {
   const { dice, say, server } = stage;
   if (dice.chance(0.25)) {
@@ -124,7 +130,7 @@ export function editExternally(stage: SimEnvironment): void {
   }
 }
 
-/** Any of them, or one with what it comes after. */
+/** Random objects, or one object and its dependencies. */
 function chooseSeveral({ commits, dice, server }: SimEnvironment): readonly SimObject[] {
   const { objects } = server;
   if (dice.chance(0.5)) return objects.filter(() => dice.chance(0.6));
@@ -135,7 +141,7 @@ function chooseSeveral({ commits, dice, server }: SimEnvironment): readonly SimO
 }
 
 /**
- * Somebody takes an object and what it follows back by hand, so that the older version is all that runs.
+ * Rolls back an object and its target by hand, until only the older version runs.
  *
  * @returns whether there was such a pair.
  */
@@ -168,11 +174,11 @@ function setVersions(stage: SimEnvironment): void {
   for (const object of some) server.edit(object, editVersion(object.role, version));
   say(() => `somebody sets ${some.map(({ role }) => `o${role.index}`).join(" ")} to ${version}`);
   if (dice.chance(0.5)) return;
-  // Carried out before the agent looks.
+  // The rollout finishes before the agent's next pass.
   for (const object of some) carryOut(stage, object);
 }
 
-/** Its operator works until all is done, or it is plain that it does not get there. */
+/** Runs the object's operator until it has settled, or clearly never will. */
 function carryOut(stage: SimEnvironment, object: SimObject): void {
   for (let time = 0; time < MOVES_MAX && !isSettled(object); time += 1) operateOne(stage, object);
   for (let time = 0; time < 6; time += 1) operateOne(stage, object);
@@ -192,7 +198,7 @@ function createAnother({ commits, dice, say, server }: SimEnvironment, object: S
   say(() => `somebody creates o${role.index}: ${briefObject(object)}`);
 }
 
-/** An operator stops, falls silent or goes on; pods hang or end. */
+/** Toggles a fault: a stuck operator, a silent operator, or pods that do not terminate. */
 export function disruptOperator(stage: SimEnvironment): void {
   const object = someObject(stage);
   const what = stage.dice.int(3);
@@ -201,7 +207,10 @@ export function disruptOperator(stage: SimEnvironment): void {
   else object.isHanging = !object.isHanging;
 }
 
-/** `9.2.0 r2-0-good x2 [1+x 2.] 3/4 says 9.1.0 Ready`: `+` is a ready pod, `.` one that is not, `x` one that ends. */
+/**
+ * `9.2.0 r2-0-good x2 [1+x 2.] 3/4 says 9.1.0 Ready`: `+` is a ready pod, `.` an unready one, and
+ * `x` a terminating one.
+ */
 function briefObject(object: SimObject): string {
   const { live } = object;
   if (live === undefined) return `gone, ${object.pods.length} pods left`;
@@ -231,14 +240,14 @@ function briefCommit(commit: Commit, objects: readonly SimObject[]): string {
   return `${commit.revision.slice(0, 6)}: ${wishes.join("; ")}`;
 }
 
-/** The last commit can be had from what runs. */
+/** The final commit, which can be reached from the running versions. */
 export function commitLast(stage: SimEnvironment): void {
   const running = stage.server.objects.map((each) => ceilAt(momentOf(each, 0)));
   commitSome(stage, { isSatisfiable: true, isGood: true, running });
   cleanUp(stage);
 }
 
-/** Who made what Git does not have takes it away: it may hold a target for as long as it runs. */
+/** Deletes unmanaged objects that are not in Git, because they could hold a target forever. */
 function cleanUp({ commits, server }: SimEnvironment): void {
   const wishes = commits.at(-1)?.edits;
   for (const object of server.objects) {

@@ -3,7 +3,7 @@ import { LateRequests, serveLateRequests } from "./late-requests.ts";
 import type { Random } from "./random.ts";
 import { Killed, type RequestLine, WRITES } from "./sim-port.ts";
 
-/** What goes wrong with the agent's requests, and with its process in the middle of one. */
+/** Injects failed requests, and kills the agent in the middle of a request. */
 export class FaultInjector {
   readonly late = new LateRequests();
   isCalm = false;
@@ -15,7 +15,7 @@ export class FaultInjector {
     this.#dice = dice;
   }
 
-  /** Nothing goes wrong any more. */
+  /** Stops injecting faults. */
   calmDown(): void {
     this.isCalm = true;
     this.#killIn = undefined;
@@ -23,17 +23,17 @@ export class FaultInjector {
     this.late.arrive();
   }
 
-  /** The process ends at one of its next requests. */
+  /** Kills the process at one of its next requests. */
   kill(): void {
     this.#killIn = this.#dice.int(14);
   }
 
-  /** Writes of this object are refused from now on; or those that were are not any more. */
+  /** Starts rejecting writes of this object, or stops if writes are already being rejected. */
   refuse(key: string): void {
     this.#refusing = this.#refusing === undefined ? key : undefined;
   }
 
-  /** @throws {Killed} The request is lost, or served without an answer, or under way for a while. */
+  /** @throws {Killed} The request is then lost, served without a response, or served later. */
   mayDie(line: RequestLine, port: { isDead: boolean }): void {
     if (!this.#isTimeToDie(line)) return;
     this.#killIn = undefined;
@@ -51,7 +51,10 @@ export class FaultInjector {
     throw new ClusterError(isFinal ? "invalid" : "throttled", `${key}: refused by the play`);
   }
 
-  /** Few passes delete: the kill is drawn for each delete too, or it would hardly ever hit one. */
+  /**
+   * Deletes are rare, so each has its own chance of a kill. Otherwise a kill would hardly ever hit
+   * one.
+   */
   #isTimeToDie({ verb }: RequestLine): boolean {
     if (verb === "delete" && !this.isCalm && this.#dice.chance(0.15)) return true;
     if (this.#killIn === undefined) return false;

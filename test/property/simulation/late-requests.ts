@@ -1,6 +1,6 @@
 import { ClusterError } from "../../../src/core/model/base/errors.ts";
 
-/** Requests that a killed process had begun. They arrive before the next process writes. */
+/** Requests that a killed process had already sent. They arrive before the next process writes. */
 export class LateRequests {
   #waiting: (() => void)[] = [];
 
@@ -19,7 +19,7 @@ export class LateRequests {
   }
 }
 
-/** Serves a request whose answer nobody hears, not even a refusal. */
+/** Serves a request whose sender is dead, and discards any API error. */
 export function serveLateRequests(send: () => void): void {
   try {
     send();

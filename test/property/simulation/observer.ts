@@ -3,24 +3,24 @@ import { isTerminating } from "../../../src/core/model/object/live-object.ts";
 import { readSpec, type SimEdge } from "./desired-spec.ts";
 import { isSettled, podsOf, type SimObject } from "./sim-object.ts";
 
-/** How an object was at one moment. */
+/** The state of an object at one moment. */
 export interface Moment {
   readonly serial: number;
   readonly isThere: boolean;
-  /** Of the live spec; below all when nothing is there. */
+  /** The version in the live spec, or -Infinity if the object is absent. */
   readonly spec: number;
-  /** Of its pods; above all, and below all, when there is none. */
+  /** The lowest and highest versions of its pods. Without pods, Infinity and -Infinity. */
   readonly lowest: number;
   readonly highest: number;
-  /** What its status says that it runs at least, of kinds whose pods nobody sees. */
+  /** The lowest running version according to the status, for kinds whose pods are not visible. */
   readonly said: number;
   readonly isSettled: boolean;
   readonly revision: string;
-  /** Nothing of it is stored any more; one that is terminating still is. */
+  /** The object no longer exists. A terminating one still does. */
   readonly isGone: boolean;
-  /** What the live object says that it comes after. */
+  /** The dependencies that the live object declares. */
   readonly targets: readonly number[];
-  /** What its pods of older templates come after. */
+  /** The dependencies of its pods from older templates. */
   readonly oldTargets: readonly number[];
 }
 
@@ -30,28 +30,29 @@ export interface Wanted {
   readonly revision: string;
 }
 
-/** A write of ours as the observer sees it. */
+/** A write by the agent. */
 export interface ObservedWrite {
   readonly object: SimObject;
-  /** How the object was just before. */
+  /** The object's state just before the write. */
   readonly before: Moment;
-  /** What was written. */
+  /** The version that was written. */
   readonly version: number;
-  /** The object's edges in Git at the commit that was in force when the write was decided. */
+  /** The object's edges at the commit that was active when the write was planned. */
   readonly edges: readonly SimEdge[];
   /** Live objects with a lockstep edge to it. */
   readonly dependents: readonly SimObject[];
   readonly target: (index: number) => SimObject | undefined;
   readonly wanted: (index: number) => Wanted | undefined;
-  /** When this writer last read the object before it wrote; what was different since then it could not know. */
+  /** When the agent last read the object before the write. It cannot know of later changes. */
   readonly readAt: (object: SimObject) => number;
-  /** The writer changes what it last wrote: gates besides the skew rule count. */
+  /** The write changes what the agent last applied, so all gates count, not only the skew rule. */
   readonly isChange: boolean;
 }
 
 /**
- * Looks at every write of ours with eyes of its own: it knows the truth, and nothing of the code that decides. What changed
- * between the writer's own read and its write excuses it: no API can tell of several objects at one moment.
+ * Checks every write against the server's true state, independently of the planner. Changes between
+ * the agent's read and its write are excused, because Kubernetes cannot read several objects
+ * atomically.
  */
 export class Observer {
   readonly #history = new Map<SimObject, Moment[]>();
@@ -62,7 +63,7 @@ export class Observer {
     this.#history.set(object, list);
   }
 
-  /** Nobody decides any more on what was before. */
+  /** Drops the history once no pending write can depend on it. */
   forget(): void {
     for (const [object, list] of this.#history) this.#history.set(object, list.slice(-1));
   }
@@ -70,7 +71,7 @@ export class Observer {
   judge(write: ObservedWrite): readonly string[] {
     const { version } = write;
     const name = nameOf(write.object);
-    // What the write itself made of it is the last moment, and no excuse.
+    // The last state is the result of this write, so it cannot excuse the write.
     const before = this.since(write.object, write.readAt(write.object)).filter(
       ({ serial }) => serial <= write.before.serial,
     );
@@ -115,7 +116,7 @@ export class Observer {
       const since = this.since(target, write.readAt(target));
       const wanted = write.wanted(edge.target);
       const isGoingDown = since.some((each) => ceilAt(each) > (wanted?.version ?? ceilAt(each)));
-      // Whoever goes down may have to wait for dependents to go first: that order is the skew rule's.
+      // In a downgrade, dependents go first. The skew rule checks that order.
       const isExcused = edge.gate !== "range" && isGoingDown;
       return isExcused || since.some((each) => isOpen(edge, each, wanted?.revision))
         ? []
@@ -123,7 +124,7 @@ export class Observer {
     });
   }
 
-  /** How the object was since then, what it was at that time included. */
+  /** The object's states since `serial`, including the one at that moment. */
   since(object: SimObject, serial: number): readonly Moment[] {
     const list = this.#history.get(object) ?? [];
     const first = list.findLastIndex((each) => each.serial <= serial);
@@ -136,7 +137,8 @@ function isOpen(edge: SimEdge, moment: Moment, wanted: string | undefined): bool
   switch (edge.gate) {
     case "exists":
       return true;
-    // What the skew rule says of versions is judged apart: here, that the target's own change comes first.
+    // Versions are checked by the skew rule. This checks only that the target's own change comes
+    // first.
     case "lockstep":
     case "rolled-out":
       return moment.isSettled && (wanted === undefined || moment.revision === wanted);
@@ -148,7 +150,7 @@ function isOpen(edge: SimEdge, moment: Moment, wanted: string | undefined): bool
   }
 }
 
-/** The highest version that it runs or is told to; below all when nothing is there. */
+/** The highest version in its spec or pods, or -Infinity if the object is absent. */
 export function ceilAt(moment: Moment): number {
   return Math.max(moment.spec, moment.highest);
 }
@@ -157,7 +159,7 @@ function nameOf({ role }: SimObject): string {
   return `o${role.index}`;
 }
 
-/** How an object is now. */
+/** The object's current state. */
 export function momentOf(object: SimObject, serial: number): Moment {
   const { live } = object;
   if (live === undefined) return nothingAt(serial);
@@ -180,7 +182,7 @@ export function momentOf(object: SimObject, serial: number): Moment {
   };
 }
 
-/** A moment at which an object is not there: below every version. */
+/** The state of an absent object, which is below every version. */
 export function nothingAt(serial: number): Moment {
   const none = Number.NEGATIVE_INFINITY;
   return {

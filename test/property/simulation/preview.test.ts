@@ -9,20 +9,20 @@ import { keyFrom } from "../../support/plan/snapshot-builder.ts";
 import { runs } from "../../support/runner/property-runs.ts";
 
 const NAMES = ["a", "b", "c", "d", "e", "f"] as const;
-/** More than any state here needs; one that never rests fails. */
+/** More than any generated state needs. A stack that never settles fails the test. */
 const PASSES_MAX = 30;
 
 interface Entry {
   readonly value: string;
-  /** Names before this one that it comes after. */
+  /** The index of an earlier name that it depends on. A larger index means no dependency. */
   readonly after: number;
   readonly isDisabled: boolean;
 }
 
-/** What Git says at a commit, by name; `undefined`: nothing. */
+/** The entry for each name at a commit, or `undefined` if it is not in Git. */
 type Commit = readonly (Entry | undefined)[];
 
-/** What other people did since: edits, additions and deletions, by name. */
+/** A user's change to a live object between the two commits. */
 type Edit = "none" | "change" | "add" | "delete";
 
 const entry = fc.record({
@@ -79,7 +79,7 @@ async function sync(fake: FakeStack): Promise<void> {
   throw new Error("the stack never rests");
 }
 
-/** Ids of the objects that a preview says are written, now or when what they wait for is done. */
+/** The ids of the objects that a preview would write, now or when their gates open. */
 function plannedIn(status: StackStatus): readonly string[] {
   const stuck = findStuck(status);
   const written = status.objects.filter(
@@ -90,7 +90,10 @@ function plannedIn(status: StackStatus): readonly string[] {
   return [...written, ...deleted].map(({ id }) => short(id)).toSorted();
 }
 
-/** What waits for something that is nowhere, by whatever way: the plan says so, and no sync helps. */
+/**
+ * Objects that wait, directly or indirectly, for something that does not exist. No sync will write
+ * them.
+ */
 function findStuck({ objects, orphans }: StackStatus): ReadonlySet<string> {
   const kept = orphans.filter(({ reason }) =>
     /which (?:depends on it in Git|is kept and depends on it)/.test(reason),
@@ -119,7 +122,7 @@ function writtenSince({ cluster }: FakeStack, mark: number): readonly string[] {
   return [...new Set(ids)].filter((id) => !id.includes("/agents/")).toSorted();
 }
 
-test("B3: a plan lists exactly the objects that the following sync writes, and writes none itself", async () => {
+test("a plan lists exactly the objects that the following sync writes, and writes none itself", async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.record({ before: commit, after: commit, made: edits, hasNamespace: fc.boolean() }),

@@ -1,4 +1,4 @@
-/** All randomness of one story, from its seed alone. */
+/** All randomness of a scenario, determined by its seed. */
 export interface Random {
   /** A whole number in [0, below). */
   int(below: number): number;
@@ -8,7 +8,7 @@ export interface Random {
 
 /** A xorshift generator: small, fast, and the same on every machine. @see https://www.jstatsoft.org/article/view/v008i14 */
 export function seededRandom(seed: number): Random {
-  // Never zero, where the generator would stay; far apart for neighbours.
+  // Spreads neighbouring seeds apart, and avoids zero, where the generator would stay.
   let state = Math.imul(seed + 1, 0x9e3779b1) || 1;
   function next(): number {
     state ^= state << 13;

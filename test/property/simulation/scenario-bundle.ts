@@ -5,15 +5,16 @@ import type { Vite } from "vitest/node";
 const SCENARIO = fileURLToPath(new URL("scenario.ts", import.meta.url));
 
 /**
- * Loads `story.ts` with all that it imports as one module. Between modules Vitest reads each import anew at each use, so that
- * its switches can be mocks: that takes a third of the time of a story, and nothing is mocked here.
+ * Loads the scenario and all its imports as one module. To allow mocking, Vitest resolves an import
+ * again at each use. That costs a third of a scenario's time, and nothing is mocked here.
  */
 export function bundleScenario(): Vite.Plugin {
   return {
     name: "bundle-story",
     enforce: "pre",
     configureVitest({ experimental_defineCacheKeyGenerator }) {
-      // What is kept between runs is found by the text of the file alone, and the bundle is more than that.
+      // The module cache is keyed by this file's text alone, but the bundle also depends on its
+      // imports.
       experimental_defineCacheKeyGenerator(({ id }) => (id === SCENARIO ? false : undefined));
     },
     async load(id) {

@@ -33,7 +33,7 @@ import { type RequestLine, SimPort, WRITES } from "./sim-port.ts";
 import { SimServer } from "./sim-server.ts";
 import { WriteMonitor } from "./write-monitor.ts";
 
-/** What one story came to. */
+/** The outcome of one scenario. */
 export interface ScenarioResult {
   readonly faults: readonly string[];
   readonly trace: readonly string[];
@@ -42,18 +42,24 @@ export interface ScenarioResult {
   readonly passes: number;
 }
 
-/** After the last commit every satisfiable stack is in sync within so many rounds of passes and moves of the operators. */
+/**
+ * After the last commit, every satisfiable stack must be in sync within this many rounds of passes
+ * and operator steps.
+ */
 const ROUNDS_MAX = 150;
 
-/** At most so many moves of operators follow each other in the middle of a story, and between two requests. */
+/** The most operator steps in a row, within one scenario step and between two requests. */
 const MOVES_MAX = { step: 30, request: 14 } as const;
 
-/** How often a pass is made in the middle of a story that finds all written as Git has it: it takes as long as any, and shows little. */
+/**
+ * The probability of running a pass when nothing is left to write. Such a pass is as slow as any
+ * other, but finds few bugs.
+ */
 const IDLE_PASS = 0.2;
 
 /**
- * One life of a stack. What happens is drawn from the seed: commits, rollouts, people, lagging watches, refusals, kills and
- * moves of the Lease, between requests too. What the agent does is the real code.
+ * One random history of a stack. The seed determines commits, rollouts, user edits, lagging
+ * watches, API errors, kills and Lease changes, also between requests. The agent is the real code.
  */
 export class Scenario {
   readonly #dice: Random;
@@ -63,7 +69,7 @@ export class Scenario {
   readonly #trace: string[] = [];
   readonly #stage: SimEnvironment;
   readonly #hazards: FaultInjector;
-  /** The holder of the Lease, and who held it before. */
+  /** The current holder of the Lease, then the previous one. */
   #agents: readonly SimAgent[] = [];
   #started = 0;
   #passes = 0;
@@ -128,7 +134,10 @@ export class Scenario {
     return this.#holder().commit !== this.#commits.at(-1);
   }
 
-  /** Only what rings in the real loop makes a pass; there is no schedule that would hide a missing ring. */
+  /**
+   * Runs a pass only if the real loop would. There is no schedule, which would hide a missing
+   * trigger.
+   */
   async #passIfTriggered(): Promise<void> {
     this.#clock.ringDue();
     const agent = this.#holder();
@@ -194,12 +203,12 @@ export class Scenario {
     return agent;
   }
 
-  /** No write begins of an older commit than the one that was chosen, nor without the Lease. */
+  /** Checks that no write starts for a superseded commit, or without the Lease. */
   #begin({ verb, key }: Pick<RequestLine, "verb" | "key">, agent: SimAgent): void {
     const { commit, stack, port } = agent;
     const object = this.#server.find(key);
     if (object === undefined || port.isDead || !WRITES.has(verb)) return;
-    // An apply that follows the transfer of ownership is the second half of what was begun before.
+    // An apply after an ownership transfer completes a write that has already started.
     const isBegun = agent.transferred.has(object);
     if (verb === "patch") agent.transferred.add(object);
     if (isBegun || (stack.elector.isLeader && stack.source.tip === commit?.revision)) return;
@@ -223,7 +232,7 @@ export class Scenario {
     else if (what < 6) editExternally(this.#stage);
     else if (what < 7) this.#moveLease();
     else if (this.#server.find(key) !== undefined) {
-      // Beyond the look at the repository: the pass goes on with the commit that it has taken.
+      // The pass has already read the repository, so it continues with its commit.
       commitSome(this.#stage, { isSatisfiable: true, isGood: true });
       agent.stack.source.observeTip(this.#commits.at(-1)?.revision ?? "");
       agent.source.tip = agent.stack.source.tip;
@@ -240,14 +249,14 @@ export class Scenario {
     this.#stage.say(() => `the Lease moves to ${next.name}`);
   }
 
-  /** Nobody commits or meddles any more, and everything works: the stack must get in sync. */
+  /** Stops all commits, edits and faults. The stack must then get in sync. */
   async #end(): Promise<void> {
     this.#calmDown();
     commitLast(this.#stage);
     await this.#getInSync();
   }
 
-  /** In the quiet after the end a last thing happens: what Git says did not change, so everything has to go back. */
+  /** A manual rollback after convergence. Git has not changed, so the agent must undo it. */
   async #goBack(): Promise<void> {
     if (this.#witness.faults.length > 0 || !rollBackPair(this.#stage)) return;
     for (let step = 0; step < 6; step += 1) {

@@ -1,22 +1,24 @@
 import { suiteSize } from "../../support/runner/soak.ts";
 import { Scenario } from "./scenario.ts";
 
-/** Seeds `from` to `to`, the last one left out. */
+/** Seeds from `from` up to, but excluding, `to`. */
 export interface SeedRange {
   readonly from: number;
   readonly to: number;
 }
 
-/** So many stories are played in all, unless `SIM_SEEDS` says another number. */
+/** The total number of scenarios, unless `SIM_SEEDS` overrides it. */
 const SEEDS = suiteSize({ sample: 300, soak: 10_000 });
 
-/** The files that share them, each in a worker of its own. */
+/** The number of test files, which lets workers share the seeds. */
 const PARTS = 4;
 
-/** Stories in one test: enough that a test costs nothing, and few enough that one says where it is. */
+/**
+ * Scenarios per test: enough to make a test's overhead negligible, and few enough to show progress.
+ */
 const CHUNK = 250;
 
-/** The chunks of one of the parts. With `SIM_SEED` only that seed, in the first part. */
+/** The seed ranges of one test file. With `SIM_SEED`, only that seed, in the first file. */
 export function chunksOf(part: number): readonly SeedRange[] {
   const only = numberFrom("SIM_SEED");
   if (only !== undefined) return [{ from: only, to: part === 0 ? only + 1 : only }];
@@ -30,10 +32,10 @@ export function chunksOf(part: number): readonly SeedRange[] {
 }
 
 /**
- * Plays the stories of these seeds.
+ * Runs the scenarios of these seeds. `SIM_SEED=17 npx vitest run test/property/simulation` runs one
+ * and prints its trace.
  *
- * @returns What went wrong, by seed; of the first seed also the trace. `SIM_SEED=17 npx vitest run simulation`
- * plays one story and prints its trace.
+ * @returns The violations by seed, with the trace of the first failing seed.
  */
 export async function runSeeds({ from, to }: SeedRange): Promise<readonly string[]> {
   const faults: string[] = [];

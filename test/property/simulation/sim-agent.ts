@@ -17,19 +17,19 @@ import type { Commit } from "./commit.ts";
 import type { SimObject } from "./sim-object.ts";
 import { Killed, type SimPort } from "./sim-port.ts";
 
-/** One process of the agent: the real code with the play around it. */
+/** One agent process: the real reconciler with simulated ports. */
 export interface SimAgent {
   readonly name: string;
   readonly port: SimPort;
   readonly stack: Reconciler;
-  /** When this pass last read each object, as the server counts. */
+  /** The server's serial number at which this pass last read each object. */
   readonly reads: Map<SimObject, number>;
-  /** Whose ownership this pass has transferred. */
+  /** The objects whose field ownership this pass has transferred. */
   readonly transferred: Set<SimObject>;
   readonly source: SimSource;
-  /** What it has in force. */
+  /** Its active commit. */
   commit: Commit | undefined;
-  /** It has to look again because of what its last pass left. */
+  /** Its last pass asked to be requeued. */
   looksAgain: boolean;
   requeueAtMs: number | undefined;
 }
@@ -74,7 +74,7 @@ class SimSource extends FakeSource {
   }
 }
 
-/** A process that knows nothing yet. */
+/** Starts a process with empty caches. */
 export function startAgent(
   process: Pick<SimAgent, "name" | "port" | "reads" | "transferred">,
   clock: ClockPort,
@@ -137,10 +137,10 @@ function portsOf(
 }
 
 function nothing(): void {
-  // Nobody listens.
+  // Logs and metrics are discarded.
 }
 
-/** The agent sees the branch's tip, and every commit before it as in a clone. */
+/** Gives the agent the branch's tip and all earlier commits, as a clone would. */
 export function takeCommit(agent: SimAgent, commits: readonly Commit[]): void {
   const tip = commits.at(-1);
   if (tip === undefined) return;
@@ -150,7 +150,7 @@ export function takeCommit(agent: SimAgent, commits: readonly Commit[]): void {
   agent.stack.source.observeTip(tip.revision);
 }
 
-/** One whole pass of the real code. @returns `undefined` when the process was killed in it. */
+/** Runs one pass. @returns `undefined` if the process was killed during it. */
 export async function passOnce(agent: SimAgent): Promise<PassOutcome | undefined> {
   agent.port.deliver();
   agent.looksAgain = false;
@@ -165,14 +165,14 @@ export async function passOnce(agent: SimAgent): Promise<PassOutcome | undefined
   }
 }
 
-/** Something rings in the real loop. */
+/** Whether the real loop would start a pass now. */
 export function isTriggered(agent: SimAgent, nowMs: number): boolean {
   agent.port.deliver();
   const { looksAgain, requeueAtMs } = agent;
   return looksAgain || (requeueAtMs !== undefined && requeueAtMs <= nowMs);
 }
 
-/** By its own words everything is rolled out, and nothing is left to do. */
+/** Whether the agent's status says that everything is rolled out, with nothing left to do. */
 export function isAtRest({ looksAgain, stack }: SimAgent): boolean {
   return (
     !looksAgain &&

@@ -1,6 +1,6 @@
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 
-/** The time of a story. Timers ring when the story says so. */
+/** The clock of a scenario. Timers fire only when the scenario runs them. */
 export class SimClock implements ClockPort {
   #nowMs = 1_000_000;
   readonly #timers = new Set<{ readonly dueMs: number; readonly triggerFetch: () => void }>();

@@ -2,7 +2,7 @@ import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { isTerminating, uidOf } from "../../../src/core/model/object/live-object.ts";
 import { type LiveSpec, type Role, readSpec } from "./desired-spec.ts";
 
-/** One pod as it is; the API shows those of kinds whose pods can be seen. */
+/** A pod's true state. The API shows pods only for StatefulSets and Deployments. */
 export interface SimPod {
   readonly serial: number;
   readonly ownerUid: string;
@@ -10,27 +10,30 @@ export interface SimPod {
   readonly revision: string;
   readonly isReady: boolean;
   readonly isGoing: boolean;
-  /** What the object that made it came after. */
+  /** The dependencies of its owner when the pod was created. */
   readonly targets: readonly number[];
 }
 
-/** An object as it really is: what the server stores, and what runs. */
+/** An object's true state: what the server stores, and what runs. */
 export interface SimObject {
   readonly role: Role;
   live: JsonObject | undefined;
-  /** What its operator has seen of it: it works after that, and its view lags like everybody's. */
+  /** The operator's view of the object, which may lag behind the server. */
   seen: JsonObject | undefined;
   pods: readonly SimPod[];
   replicaSets: readonly JsonObject[];
   /** Its operator does nothing. */
   isStuck: boolean;
-  /** Its pods do not end. */
+  /** Its pods do not terminate. */
   isHanging: boolean;
-  /** Its operator has better things to do than to write the status. */
+  /** Its operator does not write the status. */
   isSilent: boolean;
-  /** It has a finalizer, whose owner takes its time. */
+  /** It has a finalizer that is slow to be removed. */
   readonly isFinalized: boolean;
-  /** Its operator says first that it has seen a new version, and what it said of health before until that runs. */
+  /**
+   * Its operator reports the new generation early, and keeps the old health until the new version
+   * runs.
+   */
   readonly isHasty: boolean;
 }
 
@@ -58,7 +61,7 @@ export function podsOf({ live, pods }: SimObject): readonly SimPod[] {
   return pods.filter(({ ownerUid }) => ownerUid === uid);
 }
 
-/** Whether everything that runs is what the live spec asks for, by the truth. */
+/** Whether the running pods really match the live spec. */
 export function isSettled(object: SimObject): boolean {
   const { live } = object;
   return live !== undefined && !isTerminating(live) && isRunning(readSpec(live), podsOf(object));
@@ -75,7 +78,7 @@ export function isRunning(spec: LiveSpec, pods: readonly SimPod[]): boolean {
   );
 }
 
-/** The name tells the template and the owner, so that pods find it. */
+/** The name contains the template and the owner, so that it can be derived from a pod. */
 export function replicaSetName(role: Role, pod: Pick<SimPod, "revision" | "ownerUid">): string {
   return `o${role.index}-${pod.revision.replaceAll(/[^a-z0-9]/g, "")}${pod.ownerUid}`;
 }

@@ -5,7 +5,7 @@ import type { Random } from "./random.ts";
 import { podsOf, replicaSetName, type SimObject, type SimPod } from "./sim-object.ts";
 import { writeStatus } from "./sim-status.ts";
 
-/** One move of its operator. @returns whether anything changed. */
+/** Runs one step of the object's operator. @returns whether anything changed. */
 export function operate(object: SimObject, dice: Random): boolean {
   if (object.isStuck) return false;
   const { live, pods } = object;
@@ -26,7 +26,7 @@ function moveLive(object: SimObject, live: JsonObject, dice: Random): void {
   } else movePods(object, seen, dice);
 }
 
-/** Foreground: the object goes when its last pod has gone, and whoever put a finalizer on it has done the work. */
+/** Foreground deletion: the object is removed after its last pod, and after its finalizer. */
 function endObject(object: SimObject, dice: Random): void {
   const [first] = podsOf(object);
   if (first !== undefined) drop(object, first);
@@ -63,7 +63,7 @@ function movePods(object: SimObject, seen: JsonObject, dice: Random): void {
   } else if (countOf(object, { pods, staying }) < places) addPod(object, seen);
 }
 
-/** A broken one of an older template, or one too many. */
+/** Chooses an unready pod of an older template, or a surplus pod. */
 function choosePodToEnd(of: {
   readonly staying: readonly SimPod[];
   readonly old: readonly SimPod[];
@@ -78,12 +78,12 @@ function start(object: SimObject, raw: SimPod, spec: LiveSpec): void {
   if (!spec.isBad) change(object, raw, { isReady: true });
 }
 
-/** A Deployment starts one more first; the others end one first. */
+/** A Deployment starts a new pod first. The other kinds stop an old one first. */
 function surgeOf({ role }: SimObject): number {
   return role.kind === "Deployment.apps" ? 1 : 0;
 }
 
-/** A Deployment does not wait for pods that end; the others do. */
+/** A Deployment does not wait for terminating pods. The other kinds do. */
 function countOf(
   object: SimObject,
   of: { readonly pods: readonly SimPod[]; readonly staying: readonly SimPod[] },

@@ -24,33 +24,35 @@ import { patchOwners } from "../../support/agent/server-side-apply.ts";
 import { syncMap } from "../../support/agent/sync-map.ts";
 import type { SimServer } from "./sim-server.ts";
 
-/** The agent's process has ended in the middle of something. */
+/** Thrown when the agent's process is killed during a request. */
 export class Killed extends Error {}
 
-/** What happens at a request before it is served. */
+/** Callbacks that run before a request is served. */
 export interface PortHooks {
-  /** The agent begins a request: it is decided and not sent yet. */
+  /** The agent has decided on a request, but has not sent it yet. */
   onBegin(line: Pick<RequestLine, "verb" | "key">): void;
-  /** Something may happen in the world meanwhile; may throw a refusal, or `Killed`. */
+  /** May change the cluster first, or throw an API error or `Killed`. */
   onRequest(line: RequestLine): void;
   onRead(key: ObjectKey): void;
-  /** Before and after a write of ours that is no dry run. */
+  /** Wraps each write that is not a dry run. */
   write(key: ObjectKey, request: JsonObject, send: () => JsonObject): JsonObject;
-  /** Before and after a delete of ours. */
+  /** Wraps each delete. */
   remove(key: ObjectKey, request: { readonly isGuarded: boolean; readonly send: () => void }): void;
 }
 
 export interface RequestLine {
   readonly verb: "read" | "list" | "dry-run" | "apply" | "patch" | "delete" | "probe";
   readonly key: string;
-  /** Serves the request although its answer never arrives. */
+  /** Serves the request although its response never arrives. */
   readonly send: () => void;
 }
 
 /** Requests that change something. */
 export const WRITES: ReadonlySet<RequestLine["verb"]> = new Set(["apply", "patch", "delete"]);
 
-/** The cluster as one process of the agent reaches it. Its watches may lag, each for itself; reads never do. */
+/**
+ * One agent process's connection to the cluster. Each watch may lag, but reads are always current.
+ */
 export class SimPort implements ClusterPort {
   readonly followings = new Set<SimWatch>();
   isDead = false;
@@ -113,7 +115,7 @@ export class SimPort implements ClusterPort {
     return { object: send(), isCreated: false };
   }
 
-  /** Only what no manifest stands for is created so. */
+  /** Used only for objects that have no manifest. */
   async create({ body }: { body: JsonObject }): Promise<JsonObject> {
     return Promise.resolve(body);
   }
@@ -191,7 +193,7 @@ export class SimPort implements ClusterPort {
   }
 }
 
-/** One watch. While it lags it shows what it showed before. */
+/** One watch. While it lags, it keeps its old objects. */
 export class SimWatch implements ResourceWatch {
   readonly selection: Selection;
   isLagging = false;

@@ -18,7 +18,7 @@ import {
 import { idOfRole, isHidden, type Role, versionText } from "./desired-spec.ts";
 import { newObject, podsOf, replicaSetName, type SimObject, type SimPod } from "./sim-object.ts";
 
-/** The API server with the whole truth behind it. */
+/** The API server, which holds the true state. */
 export class SimServer {
   readonly objects: readonly SimObject[];
   readonly #keyed: readonly (readonly [ObjectKey, SimObject])[];
@@ -48,7 +48,7 @@ export class SimServer {
     return object === undefined ? this.#others.get(key) : object.live;
   }
 
-  /** To be called after each change of an object. */
+  /** Must be called after each change of an object. */
   touched(object: SimObject): void {
     this.serial += 1;
     if (object.live !== undefined) this.#note(object.live);
@@ -79,22 +79,22 @@ export class SimServer {
     this.#store(key, after);
   }
 
-  /** Somebody else edits the live object. */
+  /** Edits the live object as a user. */
   edit(object: SimObject, patch: JsonObject): void {
     if (object.live === undefined) return;
     this.put(object, editObject(object.live, "kubectl-edit", patch));
   }
 
   /**
-   * Foreground: the object stays, terminating, until its pods have gone. Else it goes at once, and its pods later. Neither before
-   * its finalizer is done.
+   * With foreground deletion, the object terminates until its pods are gone. Otherwise it is
+   * removed at once, and its pods later. A finalizer delays both.
    */
   remove(object: SimObject, { isForeground }: { readonly isForeground: boolean }): void {
     const { live } = object;
     if (live === undefined) return;
     if (!isForeground && !object.isFinalized) this.put(object, undefined);
     if (object.live === undefined || isTerminating(live)) return;
-    // Marked by an edit that changes nothing else, for a newer resourceVersion.
+    // An otherwise harmless edit gives it a newer resourceVersion.
     const marked = editObject(live, "kubectl", {
       metadata: { annotations: { "example.com/deleted": "yes" } },
     });
@@ -180,7 +180,7 @@ function keyed(object: JsonObject): Keyed {
 }
 
 const bodies = new WeakMap<SimPod, Keyed>();
-/** Of all pods of an object: most of them stay as they are from one look to the next. */
+/** Cached per list of pods, because most lists do not change between passes. */
 const bodiesOfAll = new WeakMap<readonly SimPod[], readonly Keyed[]>();
 
 function podBodies({ role, pods }: SimObject): readonly Keyed[] {
@@ -213,7 +213,7 @@ function podBody(role: Role, pod: SimPod): JsonObject {
         controller: true,
       };
   const metadata: JsonObject = {
-    // Sorted by name is sorted by age, whatever was counted before.
+    // Padded, so that sorting by name sorts by age.
     name: `${name}-${String(pod.serial).padStart(9, "0")}`,
     namespace: "shop",
     uid: `pod-${pod.serial}`,

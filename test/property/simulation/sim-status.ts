@@ -10,8 +10,8 @@ import { isHidden, type LiveSpec, readSpec, versionText } from "./desired-spec.t
 import { isRunning, podsOf, type SimObject, type SimPod } from "./sim-object.ts";
 
 /**
- * What the operator says now: true at this moment of what it has seen, and stale soon after. A hasty one says of another version
- * first that it has seen it, and leaves what it said of health before: only the version tells.
+ * Writes the status from the operator's view, which may soon be stale. A hasty operator reports the
+ * new generation with the old health, so only the version shows the rollout.
  *
  * @returns The live object with that status.
  */
@@ -29,7 +29,10 @@ export function writeStatus(
   return isJsonEqual(whole, before) ? live : withStatus(live, whole);
 }
 
-/** Of kinds whose pods nobody sees, and only while the version that was said is the lowest one and another than the new one. */
+/**
+ * Only for kinds whose pods are not visible, and only while the reported version is the lowest
+ * running one and differs from the new one.
+ */
 function mayBeHasty(object: SimObject, before: JsonObject, { version }: LiveSpec): boolean {
   if (!object.isHasty || !isHidden(object.role)) return false;
   const lowest = lowestOf(podsOf(object));

@@ -13,20 +13,20 @@ interface Given {
   readonly edges: readonly SimEdge[];
   readonly text: string;
   readonly by: Writer;
-  /** What it was given before that. */
+  /** The apply before this one. */
   readonly before: Given | undefined;
 }
 
 type Writer = Pick<SimAgent, "commit" | "reads">;
 
-/** Stands at the door of the server, sees each write of ours, and asks the observer about it. */
+/** Intercepts each write by the agent, and has the observer check it. */
 export class WriteMonitor {
   readonly faults: string[] = [];
   writes = 0;
   deletes = 0;
   readonly #server: SimServer;
   readonly #observer = new Observer();
-  /** What each object was last given by us, and when. */
+  /** The agent's last apply of each object. */
   readonly #given = new Map<SimObject, Given>();
   readonly #writtenAt = new Map<SimObject, number>();
 
@@ -36,12 +36,12 @@ export class WriteMonitor {
     for (const object of server.objects) this.#observer.note(object, 0);
   }
 
-  /** Nobody decides any more on what was before. */
+  /** Drops the history once no pending write can depend on it. */
   forget(): void {
     this.#observer.forget();
   }
 
-  /** Sends a write of ours and judges it. */
+  /** Sends a write and checks it. */
   watch(
     object: SimObject,
     request: { readonly body: JsonObject; readonly send: () => JsonObject },
@@ -51,19 +51,21 @@ export class WriteMonitor {
     const now = momentOf(object, this.#server.serial);
     const after = request.send();
     this.writes += 1;
-    // The API has no guard for a create: where somebody was first since the look, it changes what that one made.
+    // A create has no precondition. If a user created the object since the agent's read, the apply
+    // changes that object.
     const isGuarded = resourceVersionOf(request.body) !== "";
     const before = isGuarded ? now : nothingAt(now.serial);
     if (after === live && isGuarded) {
       this.faults.push(`o${object.role.index}: written for nothing`);
     }
     this.#judge(object, { before, body: request.body }, agent);
-    // What it wrote it knows, also where it never read it in this pass; not what somebody made there since its look.
+    // The agent knows its own write, even without a read in this pass, but not an object that a
+    // user created since its snapshot.
     if (isGuarded || live === undefined) agent.reads.set(object, this.#server.serial);
     return after;
   }
 
-  /** Sends a delete of ours and judges it by how everything was just before. */
+  /** Sends a delete, and checks it against the state just before. */
   watchDelete(
     object: SimObject,
     request: { readonly isGuarded: boolean; readonly send: () => void },
@@ -101,7 +103,7 @@ export class WriteMonitor {
       dependents: this.#dependentsOf(object, commit),
       target: (index) => this.#server.objects[index],
       wanted: (index) => wantedOf(commit, index),
-      // What was written by us since then is no surprise to us.
+      // The agent knows its own writes since the read.
       readAt: (other) =>
         Math.max(reads.get(other) ?? this.#server.serial, this.#writtenAt.get(other) ?? 0),
       isChange,
@@ -111,7 +113,10 @@ export class WriteMonitor {
     this.#writtenAt.set(object, this.#server.serial);
   }
 
-  /** By Git's edges; and by those that live objects were given before, where Git says nothing of the same two any more. */
+  /**
+   * The dependents according to Git, or to their last applied edges where Git no longer connects
+   * the two.
+   */
   #dependentsOf(target: SimObject, commit: Commit | undefined): readonly SimObject[] {
     return this.#server.objects.filter((object) => {
       if (object.live === undefined) return false;
@@ -123,8 +128,8 @@ export class WriteMonitor {
 }
 
 /**
- * What the writer may know that the object was given: a process that was killed may not have noted its last write, and where the
- * object is gone nothing else tells of it.
+ * The last apply that the agent can know of. A killed process may not have recorded its last write,
+ * and if the object is gone, no trace of that write remains.
  */
 function knownOf(
   last: Given | undefined,

@@ -29,8 +29,9 @@ import { applyObject, isOutdated, patchOwners } from "./server-side-apply.ts";
 import { syncMap } from "./sync-map.ts";
 
 /**
- * A cluster in memory. Each request is a line (`apply ConfigMap/shop/a`, `dry-run …`, `patch …`, `read …`, `list Pod`,
- * `probe …`, `event Held …`); `onRequest` sees it before it is answered, and may throw a refusal or change something first.
+ * An in-memory cluster. Each request is recorded as a line (`apply ConfigMap/shop/a`, `dry-run …`,
+ * `patch …`, `read …`, `list Pod`, `probe …`, `event Held …`). `onRequest` runs before the
+ * response, and may throw an API error or change the cluster.
  */
 export class FakeCluster implements ClusterPort {
   readonly objects = new Map<ObjectKey, JsonObject>();
@@ -40,18 +41,20 @@ export class FakeCluster implements ClusterPort {
   readonly namespaces = new Set(["shop"]);
   /** Kinds (`Boat.sea.example`) that are not served. */
   readonly notServed = new ObservedSet(() => this.#stateChanged());
-  /** Kinds that cannot be listed now, and why. */
+  /** Kinds whose list currently fails. */
   readonly listForbidden = new ObservedSet(() => this.#stateChanged());
   #listRefusal: "forbidden" | "unreachable" = "forbidden";
-  /** Groups whose own server does not answer; their kinds are to be in `notServed`. */
+  /**
+   * Groups whose aggregated API server does not respond. Their kinds must also be in `notServed`.
+   */
   readonly silent = new Set<string>();
   #isListing = false;
-  /** What the watches show stays as it is. */
+  /** While true, watches deliver no changes. */
   isWatchBehind = false;
   onRequest: (line: string) => void | Promise<void> = () => undefined;
   readonly #followings = new Set<FakeFollowing>();
 
-  /** No list has come back yet. */
+  /** While true, the initial lists have not completed. */
   get isListing(): boolean {
     return this.#isListing;
   }
@@ -70,7 +73,7 @@ export class FakeCluster implements ClusterPort {
     this.#stateChanged();
   }
 
-  /** Stores an object as if somebody else had written it. */
+  /** Stores an object as if another client had written it. */
   put(object: JsonObject): void {
     this.objects.set(objectKey(idOf(object)), object);
     this.#changed();
@@ -82,14 +85,14 @@ export class FakeCluster implements ClusterPort {
     this.#changed();
   }
 
-  /** What the watches held back is shown, and lists come back. */
+  /** Delivers the changes that watches held back, and completes the lists. */
   catchUp(): void {
     this.isWatchBehind = false;
     this.isListing = false;
     for (const following of this.#followings) following.relist();
   }
 
-  /** Requests so far that write, without events; with `clear` of those before. */
+  /** The write requests so far, without events. */
   writes(): readonly string[] {
     return this.requests.filter((line) => /^(?:apply|patch|delete) /.test(line));
   }
@@ -347,7 +350,7 @@ class FakeFollowing implements ResourceWatch {
     return this.#cluster.listForbidden.has(key) ? "unreadable" : "synced";
   }
 
-  /** What cannot be listed stays as it was last seen. */
+  /** A kind whose list fails keeps its last known objects. */
   #take(): readonly ObjectKey[] {
     if (this.#kind() === "unreadable") return [];
     this.#resourceVersion = newestIn(this.#cluster.objects.values());

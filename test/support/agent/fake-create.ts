@@ -7,7 +7,7 @@ import {
 } from "../../../src/core/model/object/object-id.ts";
 import { applyObject } from "./server-side-apply.ts";
 
-/** What a POST makes: nothing where the object is there already, or its namespace is not. */
+/** Models a POST, which fails if the object exists or its namespace does not. */
 export function createObject(
   cluster: {
     readonly objects: ReadonlyMap<ObjectKey, JsonObject>;

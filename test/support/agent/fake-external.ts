@@ -2,9 +2,9 @@ import { textAt } from "../../../src/core/model/object/json.ts";
 import type { ExternalResult } from "../../../src/core/rollout/versions/external.ts";
 import type { ExternalPort, ExternalQuery } from "../../../src/ports/external-port.ts";
 
-/** What is outside the cluster, in memory. */
+/** In-memory targets outside the cluster. */
 export class FakeExternal implements ExternalPort {
-  /** Names of the Secrets that it was asked with. */
+  /** The names of the Secrets used in queries so far. */
   readonly asked: string[] = [];
   answer: (query: ExternalQuery) => ExternalResult | Promise<ExternalResult> = () => ({
     kind: "unreachable",

@@ -20,7 +20,7 @@ import type { FakeSource } from "./fake-source.ts";
 export class FakeForge implements ForgePort, ProposalBranchPort {
   readonly limits = { body: 10_000, title: 200, description: 140 };
   readonly pulls: PullRequest[] = [];
-  /** What was asked, in order, reads left out. */
+  /** The write requests, in order. */
   readonly changes: string[] = [];
   reads = 0;
   /** `commit state description`, the newest last. */
@@ -93,7 +93,7 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
     return this.#newestStatuses.get(`${commit} ${context}`);
   }
 
-  /** A person's word, or the forge's own. */
+  /** Changes a pull request as a user or the forge would. */
   change(number: number, content: Partial<PullRequest>): void {
     const index = this.pulls.findIndex((each) => each.number === number);
     const known = this.pulls[index];

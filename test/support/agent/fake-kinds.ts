@@ -39,7 +39,7 @@ export function isSelected(object: JsonObject, labelSelector: string): boolean {
 
 const CLUSTER_KINDS: ReadonlySet<string> = new Set(["Namespace", "ClusterRole"]);
 
-/** Every kind is served, unless it is told not to be. */
+/** Every kind is served, except those in `notServed`. */
 export function findFakeKind(
   { group, kind, version = "v1" }: Parameters<ClusterPort["findKind"]>[0],
   notServed: ReadonlySet<string>,

@@ -1,7 +1,7 @@
 import { ClusterError } from "../../../src/core/model/base/errors.ts";
 import type { LeasePort, LeaseState } from "../../../src/ports/lease-port.ts";
 
-/** A Lease whose state the test sets; `undefined`: the server does not answer. */
+/** A Lease whose state the test sets. With `undefined`, the server is unreachable. */
 export function fakeLease(states: {
   now: LeaseState | undefined;
 }): LeasePort & { released: boolean } {

@@ -4,13 +4,13 @@ import type {
   ReportBranchPort,
 } from "../../../src/ports/report-branch-port.ts";
 
-/** A ledger branch in memory. */
+/** An in-memory report branch. */
 export class FakeReportBranch implements ReportBranchPort {
   readonly files = new Map<string, string>();
   /** The first line of each commit's message. */
   readonly commits: string[] = [];
   readonly requests: string[] = [];
-  /** What the repository says to everything while it is set. */
+  /** While set, every request fails with this error. */
   refusal: SourceError | undefined;
   /** A commit waits for this before it is done. */
   gate: Promise<void> = Promise.resolve();

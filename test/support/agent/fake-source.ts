@@ -10,12 +10,15 @@ export type FakeEntry =
   | { readonly symlink: string }
   | { readonly submodule: string };
 
-/** A repository in memory with one branch. Nobody knows how its commits are related, unless `relation` says so. */
+/**
+ * An in-memory repository with one branch. The ancestry of its commits is unknown unless `relation`
+ * is set.
+ */
 export class FakeSource implements SourcePort {
   tip = "";
-  /** What the repository says to everything while it is set. */
+  /** While set, every request fails with this error. */
   refusal: SourceError | undefined;
-  /** What it answers about any two commits. */
+  /** The relation reported for any two commits. */
   relation: CommitRelation = "unknown";
   readonly requests: string[] = [];
   onRequest: (line: string) => void | Promise<void> = () => undefined;

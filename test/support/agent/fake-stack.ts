@@ -17,7 +17,7 @@ import { FakeReportBranch } from "./fake-report-branch.ts";
 import { FakeSource } from "./fake-source.ts";
 import { PLAIN_RENDERERS } from "./plain-renderers.ts";
 
-/** The stack `shop` of the real agent code with everything outside of it in memory. */
+/** The real reconciler for the stack `shop`, with in-memory ports. */
 export interface FakeStack {
   readonly stack: Reconciler;
   readonly cluster: FakeCluster;
@@ -28,15 +28,15 @@ export interface FakeStack {
   readonly clock: FakeClock;
   /** Messages of warnings and errors. */
   readonly warnings: readonly string[];
-  /** Messages of news. */
+  /** Messages at the info level. */
   readonly infos: readonly string[];
 }
 
 /**
- * Opens the stack. The agent's namespace `agents` exists, `shop` is the default one of manifests.
+ * Opens the stack. The agent's namespace is `agents`, and manifests default to `shop`.
  *
- * @param written `config`: lines of the stack's config; `like`: outside as of a stack opened before, after a restart or of another
- * stack of the same agent.
+ * @param written `config` adds lines to the stack's configuration. `like` reuses the ports of an
+ * earlier stack, to model a restart or another stack of the same agent.
  */
 export function openFakeStack(
   written: {

@@ -5,7 +5,7 @@ import type { PageDocument } from "../../../src/core/report/page-document.ts";
 export interface FakeView {
   readonly view: LiveView;
   readonly show: (next: PageDocument) => void;
-  /** How many watch it. */
+  /** The number of subscribers. */
   readonly watchers: () => number;
 }
 

@@ -6,7 +6,7 @@ import { configMapText, type FakeStack, openFakeStack } from "./fake-stack.ts";
 /** `reports.every` by default, in milliseconds. */
 export const EVERY_MS = 300_000;
 
-/** Of a stack with a pull request at a forge. */
+/** The configuration of a stack that proposes drift in a pull request. */
 export const PROPOSAL_CONFIG: readonly string[] = [
   "mode: observe",
   "reports:",
@@ -18,7 +18,10 @@ export const PROPOSAL_CONFIG: readonly string[] = [
   "    labels: [drift]",
 ];
 
-/** A stack in force with ConfigMap `a`, whose `/data/x` is `1` in Git. `keys`: more lines of `reports.pullRequest`. */
+/**
+ * A stack with the ConfigMap `a`, whose `/data/x` is `1` in Git. `keys` adds lines to
+ * `reports.pullRequest`.
+ */
 export async function openProposalStack(...keys: readonly string[]): Promise<FakeStack> {
   const context = openFakeStack({
     config: [...PROPOSAL_CONFIG, ...keys.map((key) => `    ${key}`)],
@@ -30,18 +33,18 @@ export async function openProposalStack(...keys: readonly string[]): Promise<Fak
   return context;
 }
 
-/** Asks the repository, then exactly one pass. */
+/** Fetches, then runs exactly one pass. */
 export async function pass({ stack }: FakeStack): Promise<void> {
   await stack.source.fetch();
   await stack.pass();
 }
 
-/** A person's change of `/data/x` to this, which was taken back, and the delivery that it begins. */
+/** Publishes a reverted user change of `/data/x` to `live`, and waits for the pull request. */
 export async function revert(context: FakeStack, live: string): Promise<void> {
   await revertAll(context, [proposed("x", { live })]);
 }
 
-/** The same of several changes. */
+/** The same for several changes. */
 export async function revertAll(
   { stack }: FakeStack,
   drifts: readonly ProposedDrift[],
@@ -51,7 +54,7 @@ export async function revertAll(
   await stack.pullRequests.settle();
 }
 
-/** What the agent is after a restart: the outside is as it was left. */
+/** Restarts the agent, keeping the cluster, repository and forge. */
 export async function restartAgent(context: FakeStack): Promise<FakeStack> {
   const { stack } = context;
   for (const part of [stack.pullRequests, stack.reports, stack.commitStatuses, stack.recorder]) {
@@ -64,7 +67,7 @@ export async function restartAgent(context: FakeStack): Promise<FakeStack> {
   return again;
 }
 
-/** A look that finds these observed, and the delivery that it begins. */
+/** Publishes these drifts as observed, and waits for the pull request. */
 export async function snapshot(
   { stack }: FakeStack,
   ...drifts: readonly ProposedDrift[]

@@ -4,17 +4,17 @@ import { parseReport } from "../../../src/core/report/json-report.ts";
 import { driftStatus } from "../documents/status-builder.ts";
 import type { FakeReportBranch } from "./fake-report-branch.ts";
 
-/** The report for programs of the fake stack. */
+/** The path of the fake stack's JSON report. */
 export const JSON_FILE = "drift-reports/demo/shop.json";
 
-/** Drifts `a`, `b` … of ConfigMaps of these names, reverted. */
+/** One reverted drift for each ConfigMap name. */
 export function drifts(...names: readonly string[]): readonly DriftStatus[] {
   return names.map((name) =>
     driftStatus(`ConfigMap/shop/${name}`, { path: "/data/x", live: redactStored(name) }),
   );
 }
 
-/** What the report on the ledger says: `found: a reverted, b gone`. */
+/** A summary of the stored report, such as `found: a reverted, b gone`. */
 export function stored(reportBranch: FakeReportBranch): string {
   const report = parseReport(JSON.parse(reportBranch.files.get(JSON_FILE) ?? "null"));
   if (report === undefined) return "no report";

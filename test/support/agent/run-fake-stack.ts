@@ -7,11 +7,11 @@ import type { FakeStack } from "./fake-stack.ts";
 export interface Running {
   /** Passes so far. */
   passes(): number;
-  /** What each of them came to. */
+  /** The status after each pass. */
   readonly statuses: StackStatus[];
-  /** Who else was said to hold the stack, `none` when it became ours. */
+  /** Each other holder of the Lease that was reported, and `none` when this process acquired it. */
   readonly holders: string[];
-  /** The cron schedule rings. */
+  /** Fires the cron schedule. */
   tick(): void;
   stop(): Promise<void>;
 }

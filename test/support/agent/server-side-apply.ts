@@ -16,7 +16,10 @@ import {
 } from "../../../src/core/model/object/live-object.ts";
 import { applyAs, updateAs } from "../ownership/ownership-model.ts";
 
-/** What a small API server makes of a forced apply: ownership, uid, and a newer resourceVersion when anything changed. */
+/**
+ * Models a forced server-side apply: field ownership, uid, and a new resourceVersion if anything
+ * changed.
+ */
 export function applyObject(
   live: JsonObject | undefined,
   config: JsonObject,
@@ -27,7 +30,7 @@ export function applyObject(
   return joinParts(before, after, { isNew: live === undefined });
 }
 
-/** The same of an object that nobody else ever writes: who owns what of it does not matter. */
+/** The same without field ownership, for an object that has only one writer. */
 export function replaceObject(live: JsonObject | undefined, config: JsonObject): JsonObject {
   const { apiVersion = "", kind = "", metadata: _, ...content } = config;
   const given = objectAt(withoutOwners(config), "metadata") ?? {};
@@ -43,17 +46,16 @@ export function replaceObject(live: JsonObject | undefined, config: JsonObject):
     : { apiVersion, kind, ...content, metadata: { ...metadata, resourceVersion: nextVersion() } };
 }
 
-/** What it makes of a merge patch (`null` removes) by some manager. The status is not written that way. */
+/** Models a merge patch by a manager. `null` removes a field. It cannot write the status. */
 export function editObject(live: JsonObject, manager: string, patch: JsonObject): JsonObject {
   const tracked = trackedPart(live);
   const after = updateAs(manager, tracked, mergePatch(withoutOwners(tracked), patch));
   return joinParts(live, after, { isNew: false });
 }
 
-/** Every version of every object has another number. */
+/** Resource versions are unique across all objects. */
 let versions = 100;
 
-/** A number that no object has carried yet, greater than all before. */
 function nextVersion(): string {
   versions += 1;
   return String(versions);
@@ -74,7 +76,7 @@ function newObject(config: JsonObject): JsonObject {
   };
 }
 
-/** What managers may own: no identity, no status, no entries of subresources. */
+/** The fields that managers can own, without identity, status and subresource entries. */
 function trackedPart(object: JsonObject): JsonObject {
   const { apiVersion: _, kind: __, status: ___, metadata: ____, ...rest } = object;
   const metadata = objectAt(object, "metadata") ?? {};
@@ -112,7 +114,7 @@ function joinParts(
   return { ...body, metadata: { ...metadata, generation, resourceVersion: nextVersion() } };
 }
 
-/** With the resourceVersion that stays when nothing changed. */
+/** Keeps the old resourceVersion, which stays if nothing changed. */
 function ownersOf(before: JsonObject, after: JsonObject): JsonObject {
   const own = listAt(after, "metadata", "managedFields").filter(isJsonObject);
   const dated = own.map((entry) => ({
@@ -182,7 +184,10 @@ export function patchOwners(live: JsonObject, patch: readonly Operation[]): Json
   });
 }
 
-/** A conflict as the server sees it: another uid or resourceVersion than those the body carries. */
+/**
+ * Whether the body's uid or resourceVersion differs from the live object's, which the server
+ * rejects as a conflict.
+ */
 export function isOutdated(live: JsonObject | undefined, body: JsonObject): boolean {
   const uid = uidOf(body);
   const version = resourceVersionOf(body);

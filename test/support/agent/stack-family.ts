@@ -16,7 +16,7 @@ export interface StackFamily {
   readonly commitSecond: (files: Files) => Promise<string>;
 }
 
-/** Two stacks that nobody has opened yet; the repository of the second one holds nothing. */
+/** Two stacks that are not open yet. The second one's repository is empty. */
 export async function makeFamily(): Promise<StackFamily> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-family-"));
   onTestFinished(async () => rm(folder, { recursive: true, force: true }));
@@ -36,7 +36,7 @@ export async function openFirst(family: StackFamily): Promise<TestStack> {
   return openTestStack({ name: family.names[0], family });
 }
 
-/** The second one lives in the namespace of the first. */
+/** The second stack uses the namespace of the first. */
 export async function openSecond(family: StackFamily, first: TestStack): Promise<TestStack> {
   const { namespace, agentNamespace, repository: url } = first;
   const [, name] = family.names;

@@ -1,6 +1,6 @@
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 
-/** The smallest config; its stack ends the text. */
+/** The smallest configuration. It ends with its stack, so lines can be appended to that. */
 export const MINIMAL_CONFIG = `cluster: { name: demo, connect: kubeconfig }
 stacks:
   - name: shop
@@ -12,7 +12,10 @@ export function readConfig(text: string): ReturnType<typeof parseConfig> {
   return parseConfig(text, "agent.config.yaml");
 }
 
-/** Each problem as `line:column what -> expected`; for a config that is right `ok` and its lints. */
+/**
+ * Each problem as `line:column what -> expected`, or `ok` and the warnings for a valid
+ * configuration.
+ */
 export function briefConfig(text: string): readonly string[] {
   const parsed = readConfig(text);
   if (parsed.ok) {

@@ -6,7 +6,10 @@ import { stringify } from "yaml";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { freePorts } from "../real/free-ports.ts";
 
-/** A folder as a newcomer has it: the config of `npm start`, with free ports and a fast cluster, and the manifests of the example. */
+/**
+ * A folder with the example manifests and the configuration of `npm start`, but with free ports and
+ * a fast cluster.
+ */
 export interface EmbeddedWorkspace {
   readonly folder: string;
   readonly kubeconfig: string;

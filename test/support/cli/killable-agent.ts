@@ -11,24 +11,24 @@ const PROGRAM = join(import.meta.dirname, "../../../dist/main.js");
 /** `lockstep run` as a process of its own, on the objects and the repository of a test stack. */
 export interface KillableAgent {
   readonly pid: number;
-  /** SIGKILL: it gets no chance to give anything back. */
+  /** SIGKILL, so it cannot release its Lease. */
   kill(): Promise<void>;
-  /** SIGSTOP: it sleeps, and knows nothing of it. */
+  /** SIGSTOP. */
   pause(): void;
   /** SIGCONT. */
   wake(): void;
   /** Changes the stack's lines of the configuration file while it runs. */
   configure(lines: readonly string[]): Promise<void>;
-  /** What it said so far. */
+  /** Its stdout and stderr so far. */
   said(): string;
 }
 
 /** How the program is started. */
 interface StartOptions {
-  /** Of the stack's configuration, each indented by nothing: `mode: observe`. */
+  /** Unindented lines of the stack's configuration, such as `mode: observe`. */
   readonly lines?: readonly string[];
   readonly whenDone?: WhenDone;
-  /** On the loopback; by default free ones that nobody knows. */
+  /** Loopback ports. By default the system chooses them. */
   readonly ports?: { readonly page: number; readonly probes: number };
 }
 

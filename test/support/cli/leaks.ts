@@ -1,16 +1,18 @@
 import { createHash } from "node:crypto";
 
-/** What would tell a secret text, by how it is written. */
+/** One encoding of a secret to search for. */
 export interface Needle {
   readonly what: string;
   readonly text: string;
 }
 
-/** So much of a text or digest that is told tells it; nothing else in the world has these letters. */
+/** A prefix of this length counts as a leak. It is too long to occur by chance. */
 const PREFIX = 10;
 const DIGEST_PREFIX = 12;
 
-/** A text in all forms that would tell it, or let somebody try texts against it: a digest without a key. */
+/**
+ * All encodings that would reveal the text, and the unkeyed digests that would allow guessing it.
+ */
 export function needlesOf(name: string, text: string): readonly Needle[] {
   const base64 = Buffer.from(text).toString("base64");
   const forms: readonly (readonly [string, string])[] = [
@@ -50,7 +52,10 @@ function digestsOf(text: string): readonly (readonly [string, string])[] {
   );
 }
 
-/** The needles that are told, each with where. Letters may be large or small: hex is written in both ways. */
+/**
+ * The needles that occur in the outputs, with their location. Case is ignored, because hex may use
+ * either.
+ */
 export function findLeaks(
   needles: readonly Needle[],
   told: Readonly<Record<string, string>>,

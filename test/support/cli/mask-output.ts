@@ -1,10 +1,10 @@
-/** How the random part of a name is written: without vowels and digits that look like letters. */
+/** The alphabet of generated names, which has no vowels and no digits that look like letters. */
 const RANDOM = "[bcdfghjklmnpqrstvwxz2456789]";
 
-/** What the client's own log says, with the number of its process. */
+/** kubectl's own log lines, which contain its process id. */
 const LOG_LINES = /^[EIW]\d{4} \d\d:.*\n/gm;
 
-/** In order: what one mask has replaced is not looked at by the later ones. */
+/** Applied in order, so later masks do not see what earlier ones replaced. */
 const MASKS: readonly (readonly [RegExp, string])[] = [
   [/\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z| [+-]\d{4})/g, "TIME"],
   [/[A-Z][a-z]{2}, \d\d [A-Z][a-z]{2} \d{4} \d\d:\d\d:\d\d [+-]\d{4}/g, "TIME"],
@@ -19,7 +19,7 @@ const MASKS: readonly (readonly [RegExp, string])[] = [
   [/(?<=https:\/\/)(?:\d+\.){3}\d+:\d+/g, "ADDRESS"],
   [/(?<![\d.])(?:\d+\.){3}\d+(?![\d.])/g, "IP"],
   [/(?<=\d:)3[0-2]\d{3}(?=\/)/g, "PORT"],
-  // Ages, also of what happened more than once.
+  // Ages, including those of repeated events.
   [
     /(?<=^|[\s(])(?:\d{1,2}s|\d{1,2}m(?:\d{1,2}s)?|\d{1,2}h(?:\d{1,2}m)?)(?: \(x\d+ over [\dsmh]+\))?(?=$|[\s)])/gm,
     "AGE",
@@ -36,7 +36,7 @@ export function maskOutput(text: string, names: ReadonlyMap<string, string>): st
     text.replace(LOG_LINES, ""),
   );
   return [...names].reduce((left, [name, shown]) => {
-    // Not where it is a word of a sentence.
+    // Skips the name where it is an ordinary word in a sentence.
     return left.replaceAll(new RegExp(`(?<![\\w.-])${name}(?![\\w.-]| in | cluster )`, "g"), shown);
   }, masked);
 }

@@ -11,7 +11,7 @@ import { type RunningLockstep, startLockstep } from "./run-lockstep.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
-/** What a person has before them after the first start: a folder, the agent, its page and its cluster. */
+/** What a new user has after the first start: a folder, the agent, its page and its cluster. */
 export interface QuickStart {
   readonly folder: string;
   readonly repository: string;
@@ -19,13 +19,13 @@ export interface QuickStart {
   readonly agent: RunningLockstep;
   /** `http://127.0.0.1:<port>` */
   readonly page: string;
-  /** A connection of somebody else to the embedded cluster. */
+  /** A separate client for the embedded cluster. */
   readonly cluster: KubeClient;
 }
 
 /**
- * Starts the built program with the project's own config and example in a new folder, as `npm start` does, but for the
- * ports, quicker pods and reports, and waits until the example is in sync.
+ * Starts the built program in a new folder as `npm start` does, but with free ports and faster pods
+ * and reports. Waits until the example is in sync.
  */
 export async function runQuickStart(): Promise<QuickStart> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-newcomer-"));

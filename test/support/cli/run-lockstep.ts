@@ -12,7 +12,7 @@ export interface LockstepOptions {
   /** The entry point of another build. */
   readonly main?: string;
   readonly timeoutMs?: number;
-  /** More of the environment; there is only PATH otherwise. */
+  /** Extra environment variables. By default there is only PATH. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -26,10 +26,10 @@ export interface LockstepResult {
 
 /** The built program while it runs. */
 export interface RunningLockstep {
-  /** What it has said so far. */
+  /** Its stdout and stderr so far. */
   said(): string;
   signal(name: "SIGTERM" | "SIGINT" | "SIGKILL" | "SIGSTOP" | "SIGCONT"): void;
-  /** Resolves at its end. */
+  /** Resolves when it exits. */
   readonly ended: Promise<LockstepResult>;
 }
 
@@ -43,7 +43,7 @@ export function startLockstep(args: readonly string[], options: LockstepOptions)
   return running;
 }
 
-/** Runs it to its end. */
+/** Runs the program until it exits. */
 export async function lockstep(
   args: readonly string[],
   options: LockstepOptions,

@@ -7,7 +7,7 @@ import { freshNamespace, type TestUser, takeUser } from "../cluster/real-cluster
 import { commitFiles, type Files, git, makeRepository } from "../git/git-repository.ts";
 import { freePorts } from "../real/free-ports.ts";
 
-/** Keys that differ from those of a config that works; whole sections are joined, not replaced. */
+/** Overrides for a working configuration. Sections are merged, not replaced. */
 export interface ConfigChange {
   readonly cluster?: JsonObject;
   readonly agent?: JsonObject;
@@ -17,7 +17,7 @@ export interface ConfigChange {
   readonly more?: readonly JsonObject[];
 }
 
-/** A folder as a person has it: a config file and a repository beside it, for a stack of its own on the real cluster. */
+/** A folder with a configuration file and a repository, for one stack on the real cluster. */
 export interface Workspace {
   readonly folder: string;
   readonly repository: string;
@@ -29,14 +29,14 @@ export interface Workspace {
   readonly probes: string;
   /** Writes `agent.config.yaml`. */
   configure(change?: ConfigChange): Promise<void>;
-  /** Commits on top of `from`, else of the tip. */
+  /** Commits on top of `from`, or of the tip. */
   commit(files: Files, from?: string): Promise<string>;
   /** Moves the branch back, by force. */
   reset(commit: string): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Stack `shop`, configured and without a commit. To be closed when its tests end. */
+/** Configures the stack `shop`, without a commit. The caller must close it. */
 export async function openWorkspace(): Promise<Workspace> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-cli-"));
   const repository = await makeRepository(join(folder, "repository.git"));

@@ -6,8 +6,8 @@ import { isJsonObject, type JsonObject } from "../../../src/core/model/object/js
 const FOLDER = join(import.meta.dirname, "../../../src/core/report");
 
 /**
- * A JSON document that is valid against a published schema: the file itself, not the code that it was made from. Throws
- * on text that is more or less than one such document.
+ * Parses exactly one JSON document, and validates it against the published schema file rather than
+ * the code that generated the file.
  */
 export function checkSchema(
   name:

@@ -31,7 +31,7 @@ export function found(
   return { drift, action, ...(mode === undefined ? {} : { mode }) };
 }
 
-/** The book after a look at day `day` that judged ConfigMap `a`, and nothing else. */
+/** The proposals after a pass on day `day` that checked only the ConfigMap `a`. */
 export function lookAt(
   book: ProposalList,
   day: number,
@@ -57,7 +57,7 @@ export function snapshotWith(
   return updateProposals(book, { found: drifts, judged, nowMs: day * DAY_MS }, rules);
 }
 
-/** `state path=live` of each offer, with what people said of it. */
+/** `state path=live` for each proposal, with its pull request and whether it was declined. */
 export function brief(book: ProposalList): readonly string[] {
   return book.map(({ drift, state, isDeclined, pullRequest }) => {
     const where = pullRequest === 0 ? "" : ` in ${pullRequest}`;

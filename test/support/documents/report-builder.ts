@@ -25,7 +25,7 @@ export function reportEntry(id: string, written: Partial<ReportEntry> = {}): Rep
   return { ...driftStatus(id), state: "reverted", ...written };
 }
 
-/** A graph in which each object stands in the tier of its place in the list, without edges. */
+/** A graph without edges, in which each object's tier is its index in the list. */
 export function graphOf(...ids: readonly string[]): Graph {
   const known = ids.flatMap((text) => parseObjectId(text) ?? []);
   return {

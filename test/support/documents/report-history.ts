@@ -11,7 +11,7 @@ import { driftStatus } from "./status-builder.ts";
 const MINUTE_MS = 60_000;
 export const EVERY_MS = 5 * MINUTE_MS;
 
-/** A ledger and an agent that asks at given minutes. It keeps what a real one keeps. */
+/** Models a report branch and its publisher, with the state that the real ones keep. */
 export class ReportHistory {
   readonly commits: string[] = [];
   #tip: DriftReport | undefined;
@@ -20,7 +20,10 @@ export class ReportHistory {
   isDown = false;
   isSuspended = false;
 
-  /** Looks at that minute, or only asks again when no drifts are given. Drifts are written `name=value action`. */
+  /**
+   * Runs a pass at that minute, or only retries if no drifts are given. Drifts are written as
+   * `name=value action`.
+   */
   at(minute: number, ...written: readonly [(readonly string[])?]): string {
     const decision = this.#decide(minute, written[0]);
     this.#queue = decision.queue;
@@ -63,7 +66,7 @@ export class ReportHistory {
   }
 }
 
-/** `name=value action` as what was found at that minute. */
+/** Parses `name=value action` as a drift that was found at that minute. */
 export function driftAt(text: string, minute: number): DriftStatus {
   const [name = "", value = "", action = "reverted"] = text.split(/[= ]/);
   return driftStatus(`ConfigMap/shop/${name}`, {

@@ -15,7 +15,10 @@ export function ago(seconds: number): string {
   return new Date(NOW_MS - seconds * 1000).toISOString();
 }
 
-/** The stack `shop` with one commit in force, in sync unless an object or the caller says otherwise. */
+/**
+ * The stack `shop` with one active commit. It is in sync unless an object is not ready or the
+ * caller overrides it.
+ */
 export function stackStatus(written: Partial<StackStatus> = {}): StackStatus {
   const { objects = [] } = written;
   return {
@@ -36,7 +39,7 @@ export function stackStatus(written: Partial<StackStatus> = {}): StackStatus {
   };
 }
 
-/** A `Ready` object of tier 0 that no version is known of. */
+/** A `Ready` object in tier 0, without a known version. */
 export function objectStatus(id: string, written: Partial<ObjectStatus> = {}): ObjectStatus {
   return {
     id,
@@ -51,7 +54,7 @@ export function objectStatus(id: string, written: Partial<ObjectStatus> = {}): O
   };
 }
 
-/** A lockstep gate that has been shut for three minutes. */
+/** A lockstep gate that has been closed for three minutes. */
 export function blockerStatus(to: string, written: Partial<BlockerStatus> = {}): BlockerStatus {
   return {
     to,

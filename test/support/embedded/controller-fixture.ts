@@ -19,11 +19,11 @@ import { type JsonObject, listAt, textAt } from "../../../src/core/model/object/
 import { idOf, isTerminating, labelOf } from "../../../src/core/model/object/live-object.ts";
 import { type FakeTimers, fakeTimers } from "../time/fake-timers.ts";
 
-/** A cluster in memory with its controllers, whose time passes only when a test says so. */
+/** An in-memory cluster with its controllers and a fake clock. */
 export interface ControllerFixture {
   readonly context: ClusterContext;
   readonly timers: FakeTimers;
-  /** What the controllers reported as their own faults. */
+  /** The internal errors that the controllers reported. */
   readonly defects: readonly unknown[];
   create(...objects: readonly JsonObject[]): void;
   /** With a JSON merge patch. */
@@ -55,13 +55,21 @@ const TEST_PACE: Pace = {
 
 type WorldOptions = Partial<Pick<ControllerOptions, "scope">> & { readonly pace?: Partial<Pace> };
 
-/** How old a world is when a test gets it: its namespaces have their accounts, its CRDs are established. */
+/**
+ * The cluster's age when a test gets it. By then its namespaces have service accounts and its CRDs
+ * are established.
+ */
 const AGE_MS = 1_000;
 
-/** Uids and names of a grown world are counted from here, so that they are none of its youth. */
+/**
+ * Uids and generated names are counted from here, so that they differ from those of the bootstrap.
+ */
 const GROWN_COUNT = 1_000_000;
 
-/** All changes of a young world. Making them anew by requests would take most of the time of most tests. */
+/**
+ * The changes of the bootstrap, cached because repeating its requests would take most of the time
+ * of most tests.
+ */
 let youth: readonly Change[] | undefined;
 
 /** With the namespaces `default` and `shop`, one second old. */
@@ -170,7 +178,7 @@ function newWorld(onChange: (change: Change) => void = () => {}): TimedWorld {
   return timed;
 }
 
-/** A world in which these changes were made, up to the revisions. */
+/** A cluster with these changes replayed. */
 function grownWorld(changes: readonly Change[]): TimedWorld {
   const store = emptyStore();
   for (const { kind, place, object } of changes) {

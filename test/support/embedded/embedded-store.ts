@@ -17,7 +17,7 @@ export function place(key: string, plural = "configmaps"): ObjectLocation {
   return { group: "", plural, namespace, name };
 }
 
-/** An object that says which one it is: `shop/a` with data `1`. */
+/** A ConfigMap for a key such as `shop/a`. */
 function configMap(key: string, data = ""): JsonObject {
   const { namespace, name } = place(key);
   return { metadata: { name, namespace }, data };

@@ -8,11 +8,11 @@ export interface RawRequest {
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Buffer;
-  /** The cluster's own when left out. */
+  /** Defaults to the cluster's token. */
   readonly token?: string;
 }
 
-/** One HTTPS request on a connection of its own. Resolves when the answer is complete. */
+/** Sends one HTTPS request on a new connection, and resolves with the complete response. */
 export async function requestCluster(
   cluster: ClusterAddress,
   asked: RawRequest,

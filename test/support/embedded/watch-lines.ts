@@ -4,9 +4,9 @@ import { isJsonObject, objectAt, textAt } from "../../../src/core/model/object/j
 
 /** A watch that runs. */
 export interface WatchedLines {
-  /** The events in their order, when the watch is over: `ADDED a, DELETED b`. */
+  /** Resolves with the events in order when the watch ends: `ADDED a, DELETED b`. */
   readonly ended: Promise<string>;
-  /** Resolves when the watch has begun and told so many events. */
+  /** Resolves when the watch has started and delivered `count` events. */
   seen(count: number): Promise<void>;
 }
 

@@ -1,7 +1,9 @@
 import { inspect } from "node:util";
 import { ForgeError } from "../../../src/core/model/base/errors.ts";
 
-/** What a call was refused with, once it is sure that no property of the error or of its causes holds the secret. */
+/**
+ * Returns the error of a call, after checking that neither it nor its causes contain the secret.
+ */
 export async function forgeErrorOf(work: Promise<unknown>, secret: string): Promise<ForgeError> {
   try {
     await work;

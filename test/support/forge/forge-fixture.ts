@@ -15,25 +15,25 @@ import {
 import { GITHUB } from "./mock-github.ts";
 import { GITLAB } from "./mock-gitlab.ts";
 
-/** How to open a forge other than in the usual way. */
+/** Overrides for opening a forge. */
 interface ForgeOptions {
   readonly config?: Partial<PullRequestConfig>;
   readonly surroundings?: Partial<ForgeSurroundings>;
 }
 
-/** A forge, real or played, and what people do there. */
+/** A real or mock forge, with the actions of its users. */
 export interface ForgeFixture {
   readonly token: string;
-  /** The port as the product opens it; closed with the world. */
+  /** Opens the port as the product does. It is closed with the fixture. */
   open(repository: string, options?: ForgeOptions): ForgePort;
-  /** A new repository with `main`: its path. */
+  /** Creates a repository with `main`, and returns its path. */
   makeRepository(): Promise<string>;
-  /** A new commit on a branch, which begins at `main`: its id. */
+  /** Adds a commit to a branch that starts at `main`, and returns its id. */
   push(repository: string, branch: string): Promise<string>;
   merge(repository: string, number: number): Promise<void>;
-  /** A person points a pull request at another branch. */
+  /** Changes a pull request's base branch, as a user. */
   retarget(repository: string, number: number, base: string): Promise<void>;
-  /** Somebody else opens a pull request from a branch of this name in a fork. */
+  /** Opens a pull request from a branch with this name in a fork, as another user. */
   openFromFork(repository: string, branch: string): Promise<void>;
   commentsOf(repository: string, number: number): Promise<readonly string[]>;
   labelsOf(repository: string, number: number): Promise<readonly string[]>;
@@ -87,12 +87,12 @@ function opener(
   };
 }
 
-/** GitHub Enterprise, played. */
+/** A mock of GitHub Enterprise. */
 export async function makeGitHubFixture(): Promise<MockForgeFixture> {
   return await makeMockForgeFixture("github", GITHUB, "team");
 }
 
-/** A GitLab below a path, played, with groups inside of groups. */
+/** A mock of GitLab, served below a path and with nested groups. */
 export async function makeGitLabFixture(): Promise<MockForgeFixture> {
   return await makeMockForgeFixture("gitlab", GITLAB, "team/inner.group");
 }

@@ -8,7 +8,7 @@ import {
   textAt,
 } from "../../../src/core/model/object/json.ts";
 
-/** Of the users that tests make. */
+/** The password of the users that tests create. */
 const PASSWORD = "a-long-enough-password";
 
 export interface GiteaUser {
@@ -24,7 +24,9 @@ export interface GiteaRepository {
   readonly commit: string;
 }
 
-/** A person at Gitea's own API: makes repositories, commits, merges, and reads back what others wrote. */
+/**
+ * A user of Gitea's API, who creates repositories, commits, merges, and reads what others wrote.
+ */
 export class GiteaClient {
   readonly user: string;
   readonly token: string;
@@ -36,7 +38,7 @@ export class GiteaClient {
     this.token = token;
   }
 
-  /** @throws with the answer's text for any status but 2xx. */
+  /** @throws with the response text for any status other than 2xx. */
   async ask(
     method: "GET" | "POST" | "PATCH" | "PUT" | "DELETE",
     path: string,
@@ -97,7 +99,7 @@ export class GiteaClient {
     return textAt(found, "commit", "id") ?? "";
   }
 
-  /** Merges as soon as the server has found that it can be done. */
+  /** Merges as soon as the server has finished its mergeability check. */
   async merge(path: string, number: number): Promise<void> {
     const deadline = Date.now() + 30_000;
     for (;;) {
@@ -112,7 +114,7 @@ export class GiteaClient {
 
   /** Statuses of a commit, newest first, as `context state description`. */
   async statusesOf(path: string, commit: string): Promise<readonly string[]> {
-    // The server sorts by the second.
+    // The server sorts by time in whole seconds, so sort by id.
     return listOf(await this.ask("GET", `/repos/${path}/statuses/${commit}`))
       .toSorted((a, b) => (numberAt(b, "id") ?? 0) - (numberAt(a, "id") ?? 0))
       .map(
@@ -121,7 +123,7 @@ export class GiteaClient {
       );
   }
 
-  /** Another user with a token of these scopes. Only administrators may. */
+  /** Creates a user with a token of these scopes. Requires an administrator. */
   async makeUser(name: string, scopes: readonly string[] = ["all"]): Promise<GiteaClient> {
     await this.ask("POST", "/admin/users", {
       username: name,
@@ -135,7 +137,7 @@ export class GiteaClient {
     });
   }
 
-  /** Ends the tokens of a user whom `makeUser` made. */
+  /** Revokes the tokens of a user created by `makeUser`. */
   async revokeTokens({ user }: GiteaClient): Promise<void> {
     const authorization = `Basic ${Buffer.from(`${user}:${PASSWORD}`).toString("base64")}`;
     const at = `${this.#api}/users/${user}/tokens`;
@@ -151,7 +153,7 @@ export class GiteaClient {
     }
   }
 
-  /** A user whom `makeUser` made, with a new token. */
+  /** Gives a user created by `makeUser` a new token. */
   async renewToken({ user }: GiteaClient): Promise<GiteaClient> {
     return new GiteaClient(this.#api, {
       user,

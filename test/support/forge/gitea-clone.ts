@@ -5,13 +5,16 @@ import { onTestFinished } from "vitest";
 import { commitFiles, type Files, git } from "../git/git-repository.ts";
 import type { GiteaFixture } from "./forge-fixture.ts";
 
-/** A person's bare clone of a repository at Gitea, with every branch. */
+/** A user's bare clone of a Gitea repository, with every branch. */
 export interface GiteaClone {
-  /** Runs git in the clone, after a fetch of all. */
+  /** Fetches all branches, then runs git in the clone. */
   git(args: readonly string[]): Promise<string>;
-  /** Commits on top of the branch as it is now, and pushes; `from`: on another commit, or on `none`, by force. */
+  /**
+   * Commits on top of the branch and pushes. With `from`, it force-pushes a commit on that parent,
+   * or on `none`.
+   */
   push(branch: string, files: Files, from?: string): Promise<string>;
-  /** Deletes a branch there. */
+  /** Deletes a branch on the server. */
   drop(branch: string): Promise<void>;
 }
 

@@ -8,12 +8,12 @@ import { text } from "node:stream/consumers";
 import { isJsonObject, type Json, type JsonObject } from "../../../src/core/model/object/json.ts";
 import { makeCertificate } from "../network/make-certificate.ts";
 
-/** A pull request as both played forges keep it. */
+/** A pull request as both mock forges store it. */
 export interface MockPull {
   readonly number: number;
   readonly head: string;
   base: string;
-  /** Another repository's for one from a fork. */
+  /** The id of the head repository, which differs for a fork. */
   readonly headRepository: number;
   readonly labels: Set<string>;
   readonly comments: string[];
@@ -54,7 +54,7 @@ export interface MockResponse {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** How one forge answers; `undefined` is its word for "no such thing". */
+/** The API of one forge. `answer` returns `undefined` for "not found". */
 export interface MockDialect {
   /** `/api/v3` */
   readonly base: string;
@@ -67,7 +67,7 @@ export interface MockDialect {
   ) => MockResponse | undefined;
 }
 
-/** True when the answer was given. */
+/** Returns true if it has sent the response. */
 type Intercept = (request: IncomingMessage, response: ServerResponse) => boolean;
 
 export interface MockForge {
@@ -82,7 +82,7 @@ export interface MockForge {
   close(): Promise<void>;
 }
 
-/** A forge of our own behind TLS, whose answers follow the public documents of the API that it plays. */
+/** A mock forge with TLS, whose responses follow the public documentation of the real API. */
 export async function startMockForge(dialect: MockDialect, token: string): Promise<MockForge> {
   const folder = await mkdtemp(join(tmpdir(), "played-forge-"));
   const { caFile, keyFile } = await makeCertificate(folder);

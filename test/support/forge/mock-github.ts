@@ -114,7 +114,7 @@ function openPull(body: JsonObject, repository: MockRepository): MockResponse {
   return { status: 201, json: show(pull, repository) };
 }
 
-/** `head` is `owner:branch`; anything else is as if it were not there. */
+/** `head` must be `owner:branch`. GitHub ignores any other form. */
 function listPulls(request: MockRequest, repository: MockRepository): MockResponse {
   const { query } = request;
   const [owner = ""] = repository.path.split("/");

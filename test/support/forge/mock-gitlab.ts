@@ -107,7 +107,7 @@ function listMerges(request: MockRequest, repository: MockRepository): MockRespo
   return { status: 200, ...pageOf(found, request) };
 }
 
-/** Of the states that are not an end there is one object for each name, which only moves forward. */
+/** There is one unfinished status per name, and its state only moves forward. */
 function setStatus(commit: string, body: JsonObject, repository: MockRepository): MockResponse {
   if (![...repository.branches.values()].includes(commit)) {
     return { status: 404, json: { message: "404 Commit Not Found" } };

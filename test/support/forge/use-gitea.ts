@@ -1,7 +1,10 @@
 import { afterAll, beforeAll } from "vitest";
 import { type GiteaFixture, makeGiteaFixture } from "./forge-fixture.ts";
 
-/** A real Gitea for the tests of one `describe`: started before them, ended after them. @returns what gives it. */
+/**
+ * Starts a real Gitea before the tests of one `describe`, and stops it after them. @returns a
+ * getter for it.
+ */
 export function useGitea(options: Parameters<typeof makeGiteaFixture>[0] = {}): () => GiteaFixture {
   let fixture: GiteaFixture | undefined;
   beforeAll(async () => {

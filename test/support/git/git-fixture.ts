@@ -15,7 +15,7 @@ import { realClock } from "../time/real-clock.ts";
 import { makeRepository } from "./git-repository.ts";
 import { type GitServer, startGitServer } from "./git-server.ts";
 
-/** How to open a repository of this world, other than in the usual way. */
+/** Overrides for opening a repository. */
 interface OpenOptions {
   readonly config?: Partial<SourceConfig>;
   readonly pool?: SourcePool;
@@ -30,11 +30,11 @@ interface OpenOptions {
   readonly ledgerBranch?: string;
 }
 
-/** A place for repositories, and the adapters that reach them there. */
+/** A folder of repositories, and the adapters that access them. */
 export interface GitFixture {
   readonly name: string;
   readonly root: string;
-  /** Where repositories are served, for those that are. */
+  /** The server, if the repositories are served over HTTPS. */
   readonly server?: GitServer;
   /** A new bare repository, and the `url` that names it. */
   makeRepository(): Promise<{ readonly folder: string; readonly url: string }>;

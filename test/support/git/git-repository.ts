@@ -48,11 +48,14 @@ interface WrittenCommit {
   readonly branch?: string;
   readonly files: Files;
   readonly message?: string;
-  /** A parent other than the branch's tip; `none` begins anew. The branch is moved there by force. */
+  /**
+   * A parent other than the branch's tip, or `none` for a root commit. The branch is moved by
+   * force.
+   */
   readonly from?: string;
 }
 
-/** Commits files on top of the tip's (all other files stay), as a push by somebody else would; returns the commit's id. */
+/** Commits files on top of the tip, keeping all other files, and returns the commit's id. */
 export async function commitFiles(repository: string, commit: WrittenCommit): Promise<string> {
   const { branch = "main", files, message = "change", from } = commit;
   const ref = `refs/heads/${branch}`;

@@ -11,7 +11,7 @@ import { ENVIRONMENT } from "../real/environment.ts";
 
 const HTTP_BACKEND = "/usr/lib/git-core/git-http-backend";
 
-/** True when the answer was given and Git is not to see the request. */
+/** Returns true if it has handled the request, so that Git does not see it. */
 type Intercept = (request: IncomingMessage, response: ServerResponse) => boolean | Promise<boolean>;
 
 export interface GitServer {
@@ -21,7 +21,7 @@ export interface GitServer {
   readonly caFile: string;
   /** `GET /shop.git/info/refs?service=git-upload-pack`, oldest first. */
   readonly requests: string[];
-  /** Sees each request before Git does: to answer, to wait, to break off. */
+  /** Runs before Git for each request, and may respond, delay or abort. */
   intercept: Intercept;
   close(): Promise<void>;
 }
@@ -29,7 +29,7 @@ export interface GitServer {
 interface GitServerOptions {
   /** The folder with bare repositories. */
   readonly root: string;
-  /** Wanted as Basic credentials, when given. */
+  /** If set, required as Basic credentials. */
   readonly user?: string;
   readonly token?: string;
   /** Pushes get 403. */
@@ -119,7 +119,8 @@ function runBackend(
     },
     stdio: ["pipe", "pipe", "ignore"],
   });
-  // Git may answer without reading all. The whole body is at hand: a backend whose request breaks off spins for ever.
+  // Git may respond without reading everything. The body is buffered first, because the backend
+  // spins forever on a truncated request.
   child.stdin.on("error", () => child.stdin.destroy());
   child.stdin.end(body);
   const buffered: { head: Buffer | undefined } = { head: Buffer.alloc(0) };

@@ -6,13 +6,16 @@ import type { WrittenSource } from "../stack/connect-stack.ts";
 import { makeRepository } from "./git-repository.ts";
 import { type GitServer, startGitServer } from "./git-server.ts";
 
-/** Where a stack finds its repository: in a folder, or behind Git's own server, with a token and a CA of its own. */
+/**
+ * Where a repository is hosted: in a folder, or behind Git's HTTP server with a token and its own
+ * CA.
+ */
 export const HOSTS = ["a folder", "an https server"] as const;
 
 /** Looks like a token, so that a test can search for it wherever the agent writes. */
 export const GIT_TOKEN = "t0ken-of-the-git-server";
 
-/** A new bare repository. What the test does to it happens in its folder, as on the host. */
+/** A new bare repository. Tests change it directly in its folder. */
 export interface HostedRepository {
   readonly folder: string;
   readonly source: WrittenSource;

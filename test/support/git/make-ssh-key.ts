@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 
 const run = promisify(execFile);
 
-/** A key pair of OpenSSH's own making, known to `git verify-commit` by an allowed-signers file. */
+/** A key pair from ssh-keygen, with an allowed-signers file for `git verify-commit`. */
 export interface SshKeyFile {
   /** Of the private key. */
   readonly path: string;
@@ -28,7 +28,10 @@ export async function makeSshKey(
   return { path, allowedSigners };
 }
 
-/** What Git says of a commit's signature: `G` good, `U` of nobody who is known, `B` bad, `N` none; with the signer's name. */
+/**
+ * Git's verdict on a commit's signature, with the signer's name: `G` good, `U` unknown signer, `B`
+ * bad, `N` none.
+ */
 export async function verifyCommit(
   repository: string,
   commit: string,

@@ -8,7 +8,7 @@ import { checkSchema } from "../documents/check-schema.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 import { git } from "./git-repository.ts";
 
-/** What lies on a stack's ledger branch, as git shows it. */
+/** The content of a stack's report branch, read with git. */
 export interface ReportBranchContent {
   /** Ids, oldest first. Empty when there is no such branch. */
   readonly commits: readonly string[];
@@ -21,13 +21,13 @@ export interface ReportBranchContent {
   readonly markdown: string;
 }
 
-/** The ledger, once all that the stack has to say now is said. */
+/** Waits for pending reports, then reads the report branch. */
 export async function readReportBranch(stack: TestStack): Promise<ReportBranchContent> {
   await stack.stack.reports.settle();
   return readBranch(stack.repository, stack.name);
 }
 
-/** The ledger as it is now, all of it at one commit: an agent may add the next one meanwhile. */
+/** Reads the report branch at a single commit, because an agent may add another meanwhile. */
 export async function readBranch(
   repository: string,
   stackName: string,

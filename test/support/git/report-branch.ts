@@ -3,11 +3,11 @@ import type { ReportBranchChange } from "../../../src/ports/report-branch-port.t
 import { realClock } from "../time/real-clock.ts";
 import { git } from "./git-repository.ts";
 
-/** The ledger branch of `openLedger` in tests, and the report on it. */
+/** The report branch in tests, and the path of its report. */
 export const BRANCH = "lockstep/demo/shop";
 export const PATH = "drift-reports/demo/shop.md";
 
-/** Does not wait: the tries follow each other. */
+/** Fires timers at once, so retries do not wait. */
 export const hurriedClock: ClockPort = {
   now: () => 1_700_000_000_000,
   after: (_, callback) => realClock.after(0, callback),

@@ -12,8 +12,8 @@ export interface KubectlResult {
 }
 
 /**
- * Runs the machine's kubectl on the shared control plane: as a person does, with kubectl's own field managers. `editor` is the shell
- * command that `kubectl edit` runs on its file: `sed -i s/1/2/`.
+ * Runs kubectl against the shared control plane, with kubectl's own field managers. `editor` is the
+ * shell command that `kubectl edit` runs on its file, such as `sed -i s/1/2/`.
  */
 export async function kubectl(
   args: readonly string[],

@@ -1,7 +1,7 @@
 import type { Target } from "../cluster/kube-client.ts";
 import { kubectl } from "./kubectl.ts";
 
-/** What a person says to the agent on a live object, with kubectl and its own field managers. */
+/** Labels or annotates a live object with kubectl, under kubectl's own field managers. */
 async function say(
   verb: "label" | "annotate",
   target: Target,
@@ -14,7 +14,7 @@ async function say(
   if (done.code !== 0) throw new Error(`kubectl ${verb} ${resource}/${name}: ${done.stderr}`);
 }
 
-/** `label(target, "key=value", "other-")`: an item that ends with a hyphen is taken away. */
+/** `label(target, "key=value", "other-")`: a trailing hyphen removes the label. */
 export async function label(target: Target, ...marks: readonly string[]): Promise<void> {
   await say("label", target, marks);
 }

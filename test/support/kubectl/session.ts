@@ -9,18 +9,20 @@ import { runStep, type Step, TEMPORARY_FOLDER } from "./transcript.ts";
 
 const FILES = join(import.meta.dirname, "../../../simulator/test/fixtures/kubectl-files");
 
-/** Between whom a talk is held. */
+/** The kubectl and the cluster of a session. */
 export interface SessionTargets {
   readonly program: KubectlProgram;
   readonly cluster: KubeAddress;
-  /** Of the talk's own namespace. */
+  /** The session's own namespace. */
   readonly namespace: string;
   readonly names: ReadonlyMap<string, string>;
 }
 
 /**
- * Says the commands of a talk one after another, in a namespace and a folder of its own that has the files of the talks.
- * @returns the turns with what was printed now, for the version of kubectl that said them.
+ * Runs a transcript's commands in order, in their own namespace and in a folder with the fixture
+ * files.
+ *
+ * @returns the output of each command.
  */
 export async function runSession(
   turns: readonly Step[],
@@ -47,7 +49,7 @@ export async function runSession(
   }
 }
 
-/** Unless it is there: with a service account, so that pods can run. */
+/** Creates the namespace if it is missing, with a service account so that pods can run. */
 async function openNamespace(cluster: KubeAddress, name: string): Promise<void> {
   const client = new KubeClient(cluster);
   try {

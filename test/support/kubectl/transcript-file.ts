@@ -3,13 +3,13 @@ import { join } from "node:path";
 
 const FOLDER = join(import.meta.dirname, "../../../simulator/test/fixtures/kubectl-transcripts");
 
-/** A talk with kubectl. */
+/** A recorded kubectl session. */
 export interface TranscriptFile {
   readonly name: string;
   readonly path: string;
 }
 
-/** The talks about one theme, in order of their names. */
+/** The transcripts of one topic, sorted by name. */
 export function transcriptsAbout(theme: string): readonly TranscriptFile[] {
   return readdirSync(join(FOLDER, theme))
     .toSorted()

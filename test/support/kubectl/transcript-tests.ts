@@ -10,7 +10,7 @@ import { runSession } from "./session.ts";
 import { outputFor, parseTranscript, renderTranscript, type Step } from "./transcript.ts";
 import { type TranscriptFile, transcriptsAbout } from "./transcript-file.ts";
 
-/** Everything happens at once, but one thing after another. */
+/** Short delays that still keep the events in order. */
 const FAST = { podStartMs: 50, podStopMs: 20, jobRunMs: 50, backOffMs: 200, provisionMs: 20 };
 
 const NAMES = new Map([["embedded", "NODE"]]);
@@ -18,8 +18,8 @@ const NAMES = new Map([["embedded", "NODE"]]);
 const programs = findKubectls().slice(suiteSize({ sample: -1, soak: 0 }));
 
 /**
- * Holds the talks about a theme with the embedded cluster, side by side and with each kubectl: it must print what it
- * prints with the real cluster that they were recorded from.
+ * Runs a topic's transcripts concurrently against the embedded cluster, with each kubectl. The
+ * output must match what was recorded from a real cluster.
  */
 export function testTranscripts(theme: string): void {
   const talks = transcriptsAbout(theme);

@@ -2,39 +2,46 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { maskOutput } from "../cli/mask-output.ts";
 
-/** One command of a talk. */
+/** One command of a transcript. */
 export interface Step {
   /** For the shell. */
   readonly command: string;
-  /** `$`: recorded from a real cluster. `%`: written by hand, for what the real cluster of the tests plays otherwise. */
+  /**
+   * `$` is recorded from a real cluster. `%` is written, not recorded, for behaviour that the test
+   * cluster cannot show.
+   */
   readonly prompt: "$" | "%";
-  /** What a person reads before the command, with its `;`. */
+  /** The comment lines before the command, with their `;`. */
   readonly comment: readonly string[];
-  /** What is printed, by the version of kubectl; empty for all versions alike. */
+  /** The output by kubectl version. The empty key applies to all versions. */
   readonly output: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Where a talk is held. */
+/** The environment of a session. */
 export interface SessionContext {
   /** Its working folder and home. */
   readonly folder: string;
-  /** Only what is in it: kubectl and the system's own programs. */
+  /** The PATH, which has only kubectl and the system's programs. */
   readonly path: string;
   readonly kubeconfig: string;
-  /** What is called otherwise in each cluster, such as its node, and the name to show. */
+  /** Names that differ between clusters, such as the node's, and their replacements. */
   readonly names: ReadonlyMap<string, string>;
 }
 
-/** For temporary files, in the folder of a talk: talks are held at once, and some remove what kubectl left there. */
+/**
+ * Each session has its own folder for temporary files, because sessions run concurrently and some
+ * delete kubectl's leftovers.
+ */
 export const TEMPORARY_FOLDER = ".tmp";
 
 const ALL = "";
 const TIMEOUT_SECONDS = "30";
 
 /**
- * Reads a talk: turns with blank lines between them. A command stands after `$ ` or `% ` and goes on after `> `; what it
- * prints follows. Lines of the standard error begin with `! `, a code other than 0 is `[code]`. After `@1.27` comes what
- * only this version of kubectl prints. Lines before the command that begin with `; ` are for people.
+ * Parses a transcript, whose steps are separated by blank lines. A command follows `$ ` or `% ` and
+ * continues after `> `. Its output comes next: stderr lines start with `! `, and a non-zero exit
+ * code is `[code]`. Lines after `@1.27` apply only to that kubectl version. Lines before the
+ * command that start with `; ` are comments.
  */
 export function parseTranscript(text: string): readonly Step[] {
   return text
@@ -67,8 +74,8 @@ function parseOutput(lines: readonly string[]): Step["output"] {
 }
 
 /**
- * What a version of kubectl should print. One that was not recorded may print what any recorded one does, turn by turn;
- * `heard` is what it has printed.
+ * The expected output for a kubectl version. A version that was not recorded may match any recorded
+ * one, step by step. `heard` is its actual output.
  */
 export function outputFor(
   turn: Step,
@@ -107,9 +114,9 @@ function renderTurn({ comment, prompt, command, output }: Step): string {
   return [...comment, ...said].map((line) => `${line}\n`).join("");
 }
 
-/** Says one command and returns what it prints, masked. */
+/** Runs one command and returns its masked output. */
 export async function runStep(command: string, place: SessionContext): Promise<readonly string[]> {
-  // It ends what the shell has started, too.
+  // `timeout` also kills the shell's child processes.
   const child = spawn("timeout", [TIMEOUT_SECONDS, "sh", "-c", command], {
     cwd: place.folder,
     env: {
@@ -150,12 +157,12 @@ async function endOf(
   });
 }
 
-/** Empty lines say nothing. */
+/** Drops empty lines. */
 function linesOf(text: string): readonly string[] {
   return text.split("\n").filter((line) => line !== "");
 }
 
-/** What each version printed at one turn: once when all printed the same. */
+/** The output of each version for one step, merged if all are equal. */
 export function joinOutputs(
   said: ReadonlyMap<string, readonly (readonly string[])[]>,
   at: number,

@@ -1,6 +1,6 @@
 import { kubectl } from "./kubectl.ts";
 
-/** What a person does with kubectl; throws when kubectl fails. */
+/** Runs kubectl as a user, and throws if it fails. */
 export async function runKubectl(
   args: readonly string[],
   options: Parameters<typeof kubectl>[1] = {},

@@ -1,7 +1,7 @@
 import { configMapText, type FakeStack, openFakeStack } from "../agent/fake-stack.ts";
 import { yaml } from "../plan/graph-builders.ts";
 
-/** What `BOAT` and `SECRET` come after. */
+/** The dependency of `BOAT` and `SECRET`. */
 export const A = "ConfigMap/shop/a";
 export const BOAT = "Boat.sea.example/shop/b";
 export const SECRET = "Secret/shop/s";
@@ -18,7 +18,7 @@ export const WITH_SECRET = {
   "s.yaml": `apiVersion: v1\nkind: Secret\nmetadata: { name: s, annotations: ${AFTER_A} }\n`,
 };
 
-/** Another server has the group of boats. */
+/** An aggregated API server for the group of `Boat`. */
 export const AGGREGATED = yaml(`
 apiVersion: apiregistration.k8s.io/v1
 kind: APIService
@@ -26,20 +26,20 @@ metadata: {name: v1.sea.example}
 spec: {group: sea.example, version: v1, service: {name: sea, namespace: sea}}
 `);
 
-/** That server is there, and does not answer. */
+/** Registers that server, but makes it unresponsive. */
 export function silenceBoats({ cluster }: FakeStack): void {
   cluster.put(AGGREGATED);
   cluster.notServed.add("Boat.sea.example");
   cluster.silent.add("sea.example");
 }
 
-/** It answers again. */
+/** Makes it respond again. */
 export function serveBoats({ cluster }: FakeStack): void {
   cluster.notServed.clear();
   cluster.silent.clear();
 }
 
-/** So many passes, ten seconds apart. */
+/** Runs `count` passes, ten seconds apart. */
 export async function passes(fake: FakeStack, count: number): Promise<void> {
   for (let pass = 0; pass < count; pass += 1) {
     await fake.clock.pass(10_000);
@@ -69,12 +69,12 @@ export function deletes({ cluster }: FakeStack): readonly string[] {
   return cluster.requests.filter((line) => line.startsWith("delete "));
 }
 
-/** What the parent names. */
+/** The kinds that the state ConfigMap lists. */
 export function kinds({ stack }: FakeStack): readonly string[] {
   return stack.state.current?.content.scope.kinds ?? [];
 }
 
-/** What became of each orphan, in words. */
+/** The action and reason for each orphan. */
 export function holds({ stack }: FakeStack): readonly string[] {
   return stack.status.orphans.map(({ id, action, reason }) => `${action} ${id}: ${reason}`);
 }

@@ -3,10 +3,12 @@ import { targetOf } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { eventually } from "../runner/eventually.ts";
 
-/** Kinds of other tools, without a schema: they stay, for other tests use them at the same time. */
+/**
+ * Schemaless kinds of other tools. Their CRDs stay, because other tests use them at the same time.
+ */
 const GUESTS = {
   ScaledObject: { group: "keda.sh", plural: "scaledobjects", subresources: { status: {} } },
-  // Has its pod template where no kind of Kubernetes has it: `spec.machine.template`.
+  // Has its pod template at a path that no built-in kind uses: `spec.machine.template`.
   Engine: { group: "machines.example", plural: "engines", subresources: {} },
   // Argo CD writes the status of an Application with the rest of it.
   // https://github.com/argoproj/argo-cd/blob/master/manifests/crds/application-crd.yaml

@@ -1,6 +1,9 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 
-/** A CRD with defaults, an int32, an int64, a float, a quantity, a set, a keyed list and a place for anything. */
+/**
+ * A CRD with defaults, an int32, an int64, a float, a quantity, a set, a keyed list and a free-form
+ * field.
+ */
 export function gadgetCrd(group: string): JsonObject {
   const spec = {
     type: "object",
@@ -45,8 +48,8 @@ export function gadgetCrd(group: string): JsonObject {
 }
 
 /**
- * Manifests whose stored form is another one than what was written: empty lists and maps, numbers, quantities, defaults of
- * every kind. As YAML, since people write them so.
+ * Manifests that the server stores in another form: empty lists and maps, numbers, quantities and
+ * defaults. They are YAML, as users write them.
  */
 export function oddManifests(suffix: string, group: string): string {
   return `

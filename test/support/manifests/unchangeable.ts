@@ -3,10 +3,10 @@ import { auditSince } from "../cluster/audit-log.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 import { deployment } from "./kube-manifests.ts";
 
-/** The leave to delete and make anew what cannot be changed. */
+/** The annotation that allows recreating an object whose immutable field changed. */
 export const ALLOWED = { annotations: { "lockstep.dev/recreate": "allowed" } };
 
-/** What the stack's agent wrote of one object: `delete 200`; dry runs, and what lost a race, apart. */
+/** The agent's successful writes of one object, such as `delete 200`, without dry runs. */
 export async function writesOf(
   stack: TestStack,
   mark: number,
@@ -73,7 +73,7 @@ export function immutable(kind: string, apiVersion: string, body: JsonObject): J
   return { apiVersion, kind, metadata: { name: "old" }, ...body };
 }
 
-/** A kind of a test of its own, with a group of its own. */
+/** A CRD in a group that only one test uses. */
 export function crd(group: string, scope: "Namespaced" | "Cluster"): JsonObject {
   const schema = { openAPIV3Schema: { type: "object" } };
   return {

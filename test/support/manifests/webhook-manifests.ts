@@ -1,6 +1,6 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 
-/** A webhook configuration that is asked about nothing that exists. */
+/** A webhook configuration whose rules match no existing resource. */
 export function mutatingWebhook(name: string): JsonObject {
   return {
     apiVersion: "admissionregistration.k8s.io/v1",

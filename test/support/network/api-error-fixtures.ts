@@ -9,10 +9,10 @@ import {
   textAt,
 } from "../../../src/core/model/object/json.ts";
 
-/** An answer of kube-apiserver 1.34, as it came. */
+/** A recorded error response of kube-apiserver 1.34. */
 export interface ApiErrorFixture {
   readonly status: number;
-  /** The header. */
+  /** The Retry-After header. */
   readonly retryAfter: string | undefined;
   readonly body: JsonObject;
 }
@@ -34,7 +34,7 @@ export function allApiErrors(): readonly ApiErrorFixture[] {
   return readdirSync(FOLDER).map((file) => readApiError(file.replace(".json", "")));
 }
 
-/** The refusal as the product understands it, said of an object `X/ns/a`. */
+/** Translates the response as the product does, for an object `X/ns/a`. */
 export function translate(
   { status, body, retryAfter }: ApiErrorFixture,
   { isSecret }: { readonly isSecret: boolean },

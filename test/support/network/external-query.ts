@@ -12,17 +12,17 @@ import { secretData, type VersionServer } from "./version-server.ts";
 const ELASTICSEARCH = "Elasticsearch.elasticsearch.k8s.elastic.co";
 export const SERVER_PASSWORD = "s3cr3t";
 
-/** What is said of a question; the rest of it is right. */
+/** Overrides for an otherwise valid query. */
 export interface RequestOptions extends Partial<ExternalOptions> {
   readonly kind?: string;
-  /** Of the Secret, in place of those that are right. */
+  /** Replaces the keys of the Secret. */
   readonly keys?: Readonly<Record<string, string>>;
   readonly host?: string;
   readonly allow?: readonly string[];
   readonly signal?: AbortSignal;
 }
 
-/** Asks the server with a Secret that is right, but for what is said. */
+/** Queries the server with a valid Secret, apart from the overrides. */
 export async function queryServer(
   server: VersionServer,
   asking: RequestOptions = {},
@@ -54,7 +54,9 @@ function secretOf(keys: Readonly<Record<string, string>>): JsonObject {
   return { apiVersion: "v1", kind: "Secret", data: secretData(keys) };
 }
 
-/** The version, or why none came, from the server under this name: what the name leads to is looked up no more. */
+/**
+ * The version, or the error, from the local server under this host name. The name is not resolved.
+ */
 export async function fetchNamed({ ca, port }: VersionServer, name: string): Promise<string> {
   const url = new URL(`https://${name}:${port}`);
   const addresses = [{ address: "127.0.0.1", family: 4 }];
@@ -69,7 +71,7 @@ export async function fetchNamed({ ca, port }: VersionServer, name: string): Pro
   }
 }
 
-/** Under a name that leads to these addresses. */
+/** Options for a host name that resolves to these addresses. */
 export function named(...addresses: readonly string[]): RequestOptions {
   return {
     host: "es.example",

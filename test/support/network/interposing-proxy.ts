@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http";
 import { onTestFinished } from "vitest";
 
-/** Stands before a server, and lets something happen just before a request reaches it. */
+/** A proxy that runs a callback just before it forwards each request. */
 export interface InterposingProxy {
   readonly url: string;
   before: (request: IncomingMessage) => Promise<void>;

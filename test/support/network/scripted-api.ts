@@ -4,7 +4,10 @@ import { onTestFinished } from "vitest";
 import { CredentialCache } from "../../../src/adapters/kubernetes/credentials/cache.ts";
 import { ApiClient } from "../../../src/adapters/kubernetes/http/client.ts";
 
-/** A plain HTTP server that answers as a test says, for what a real API server will not do on demand. */
+/**
+ * A plain HTTP server with scripted responses, for behaviour that a real API server does not show
+ * on demand.
+ */
 export interface ScriptedApi {
   readonly url: string;
   /** `METHOD path` of each request so far. */

@@ -7,10 +7,10 @@ import { onTestFinished } from "vitest";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { makeCertificate } from "./make-certificate.ts";
 
-/** Answers one request; one that does nothing leaves it waiting. */
+/** Handles one request. If it does nothing, the request hangs. */
 type Handle = (request: IncomingMessage, response: ServerResponse) => void;
 
-/** What is outside of the cluster: an HTTPS server on a free port of this machine. */
+/** A target outside the cluster: an HTTPS server on a free local port. */
 export interface VersionServer {
   readonly port: number;
   /** PEM of its own certificate, for localhost and 127.0.0.1. */
@@ -32,7 +32,7 @@ export async function startVersionServer(): Promise<VersionServer> {
     requests.push(`${request.url} ${request.headers.authorization}`);
     state.handle(request, response);
   });
-  // Whoever does not trust it says so.
+  // A client that does not trust the certificate reports that itself.
   server.on("tlsClientError", () => undefined);
   await new Promise<void>((resolve) => {
     server.listen(0, "127.0.0.1", resolve);
@@ -57,7 +57,7 @@ export async function startVersionServer(): Promise<VersionServer> {
   };
 }
 
-/** As Elasticsearch answers at its root. */
+/** The response of Elasticsearch's root endpoint. */
 export function respondWithVersion(version: string): Handle {
   return respondWithJson({ cluster_name: "outside", version: { number: version } });
 }

@@ -21,8 +21,8 @@ interface Parts {
 }
 
 /**
- * One commit lowers Elasticsearch, which waits for Kibana by (L); Kibana comes after a new object, and that one wants
- * Elasticsearch in a range that it is above.
+ * A deadlock. A commit downgrades Elasticsearch, which must wait for Kibana's downgrade. Kibana
+ * depends on a new object, which needs Elasticsearch in a range below its running version.
  */
 export function circle(
   parts: Parts = {},
@@ -71,17 +71,23 @@ function snapshotWith(
   };
 }
 
-/** Kibana comes after another Elasticsearch, which is lowered as well and has a Kibana of its own, at 9.0.0 so far. */
+/**
+ * Kibana depends on a second Elasticsearch, which is also downgraded and has its own Kibana at
+ * 9.0.0.
+ */
 export function beside(other: string): WrittenSnapshot {
   return snapshotWith("Elasticsearch/shop/es2", { was: ["9.2.0", "9.0.0"], is: ["9.1.0", other] });
 }
 
-/** Kibana comes after another one, which rises with its own Elasticsearch, and that one comes after the first. */
+/**
+ * Kibana depends on a second Kibana, which is upgraded with its own Elasticsearch, which depends on
+ * the first.
+ */
 export function rising(): WrittenSnapshot {
   return snapshotWith("Kibana/shop/kb2", { was: ["9.0.0", "9.0.0"], is: ["9.2.0", "9.2.0"] });
 }
 
-/** Who is told what, orphans too. */
+/** The deadlock message of each object and orphan. */
 export function told(
   snapshot: WrittenSnapshot,
   answers: QueryResults = {},

@@ -20,38 +20,38 @@ import { briefQuery, planLines } from "./plan-lines.ts";
 import { keyOf, readingOf } from "./snapshot-builder.ts";
 import { findChangedKeys } from "./snapshot-changes.ts";
 
-/** What a cluster answers; without a word for it: as a server without webhooks does. */
+/** The results of the planner's queries. The defaults model a server without webhooks. */
 export interface QueryResults {
-  /** What a GET finds, beside what the look shows already. */
+  /** Objects that a GET finds, in addition to those in the snapshot. */
   readonly live?: readonly JsonObject[];
-  /** What a fresh read of a rollout finds, where it is not what the cache shows. */
+  /** What a fresh read of a rollout finds, where it differs from the cache. */
   readonly fresh?: readonly JsonObject[];
-  /** By the question's line (`ask preflight ConfigMap/shop/a`): the code with which a dry run is refused. */
+  /** The error code of a dry run, by the query's line (`ask preflight ConfigMap/shop/a`). */
   readonly refuse?: Readonly<Record<string, string>>;
   readonly probe?: ProbeResult;
   readonly pods?: ListedPods;
   /** The object at another API version. */
   readonly atVersion?: Observation;
-  /** What the other stacks have when they are asked. */
+  /** The result of querying the other stacks. */
   readonly siblings?: Snapshot["siblings"];
-  /** What lists of the whole cluster show of those that may depend on an object. */
+  /** The result of listing the whole cluster for an object's dependents. */
   readonly dependents?: FoundDependents;
-  /** What a target outside the cluster answers, and with which version of its Secret it was asked. */
+  /** The result from a target outside the cluster, with the version of the Secret that was used. */
   readonly external?: Omit<ExternalStatus, "source">;
 }
 
 export interface Decided {
   readonly plan: Plan;
   readonly snapshot: Snapshot;
-  /** Every question of every round, sorted. */
+  /** The queries of all rounds, sorted. */
   readonly asked: readonly string[];
   readonly lines: readonly string[];
 }
 
-/** Rounds of one decision at most, as in a pass. */
+/** The most planning rounds, as in a real pass. */
 const ROUNDS_MAX = 12;
 
-/** Decides, answers what is asked, and decides again until nothing is asked any more: a pass without its writes. */
+/** Plans, resolves the queries, and plans again until there are none: a pass without its writes. */
 export function decide(
   snapshot: Snapshot,
   answers: QueryResults = {},

@@ -4,15 +4,17 @@ import type { Scenario } from "../random-states/draw-member.ts";
 /** The ids of a dependent and its target. */
 export type DrawnEdge = readonly [dependent: string, target: string];
 
-/** An annotation to an earlier object of the stack's namespace, or to nothing. */
+/**
+ * An `after` annotation that names an earlier object in the stack's namespace, or a missing one.
+ */
 export interface DrawnAfter {
   readonly annotations: JsonObject;
   readonly target: string;
-  /** It switches the edge of a reference off. */
+  /** It disables the edge that a reference would create. */
   readonly isOff: boolean;
 }
 
-/** `undefined`: the object names none. */
+/** Returns `undefined` if the object gets no annotation. */
 export function drawAfter({ dice, members, namespace }: Scenario): DrawnAfter | undefined {
   if (!dice.chance(0.3)) return undefined;
   const [first, ...more] = [...members.keys()].filter((id) => id.includes(`/${namespace}/`));

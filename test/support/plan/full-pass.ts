@@ -29,7 +29,7 @@ export function planWith(
   }
 }
 
-/** What a pass remembers for the next one: what it learned by looking, and what became of its writes. */
+/** The object history after a pass, updated from its observations and the results of its writes. */
 export function learnOutcomes(
   plan: Plan,
   outcomes: ReadonlyMap<ObjectKey, StepResult & { readonly object?: JsonObject }>,

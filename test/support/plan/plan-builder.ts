@@ -8,7 +8,7 @@ import type { Blocker } from "../../../src/core/rollout/verdict.ts";
 import { idFrom } from "./graph-builders.ts";
 import { keyFrom, NEW } from "./snapshot-builder.ts";
 
-/** A plan of the commit `NEW` that asks nothing. */
+/** A plan of the commit `NEW` without queries. */
 export function planOf(...objects: readonly ObjectPlan[]): Plan {
   return {
     revision: NEW,
@@ -52,7 +52,7 @@ export function objectPlan(id: string, written: Partial<ObjectPlan> = {}): Objec
   };
 }
 
-/** A change of a live object with the intent `hash`. */
+/** A change of a live object to a desired object with the hash `hash`. */
 export function writeStep(id: string, written: Partial<WriteStep> = {}): WriteStep {
   const { name, namespace, kind } = idFrom(id);
   const live = {
@@ -107,7 +107,7 @@ export function driftOf(id: string, written: Partial<Drift> = {}): Drift {
   };
 }
 
-/** A pass of the stack `shop` that wrote nothing, after none. */
+/** The first pass of the stack `shop`, which wrote nothing. */
 export function passRecord(plan: Plan, written: Partial<PassResult> = {}): PassResult {
   return {
     plan,

@@ -2,7 +2,7 @@ import { objectKey } from "../../../src/core/model/object/object-id.ts";
 import type { ObjectPlan, Plan, Query } from "../../../src/core/plan/model/plan.ts";
 import { short } from "./graph-builders.ts";
 
-/** A whole plan, a line for each question, or for each object and orphan once nothing is asked any more. */
+/** One line per query, or, if there are none, one per object and orphan. */
 export function planLines(plan: Plan): readonly string[] {
   if (plan.queries.length > 0) return plan.queries.map(briefQuery);
   const orphans = plan.orphans.map(
@@ -12,7 +12,10 @@ export function planLines(plan: Plan): readonly string[] {
   return [...plan.objects.map(briefObject), ...orphans];
 }
 
-/** `ask dry-run ConfigMap/shop/a`; the preflight of a change is told apart from a dry run of drift. */
+/**
+ * `ask dry-run ConfigMap/shop/a`. A change's preflight is labelled differently from a dry run for
+ * drift.
+ */
 export function briefQuery(query: Query): string {
   const id = short(objectKey(query.ref.id));
   const isPreflight = query.ask === "dry-run" && query.key.startsWith("preflight");

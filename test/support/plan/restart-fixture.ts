@@ -7,10 +7,10 @@ import { eventually } from "../runner/eventually.ts";
 import { passUntil } from "../stack/follow-stack.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
 
-/** The label that asks the agent of the tests for restarts. */
+/** The label that makes the test agent watch an object for restarts. */
 export const WATCHED = { "lockstep.dev/watched-by": "lockstep" } as const;
 
-/** Changes that come together: short, so that tests need not wait. */
+/** A short window for batching changes, so that tests need not wait. */
 export const SHORT_WINDOW = "secrets: { window: 300ms }";
 
 export function secret(
@@ -38,7 +38,10 @@ export function fromSecret(name: string, more: JsonObject = {}): JsonObject {
   return { secretRef: { name, ...more } };
 }
 
-/** A stack whose repository holds the manifests, in sync; the objects that are not in Git are made before. */
+/**
+ * A stack that is in sync with the manifests. The objects in `made` are not in Git, and are created
+ * first.
+ */
 export async function openInSync(
   manifests: readonly JsonObject[],
   made: readonly JsonObject[],
@@ -53,13 +56,13 @@ export async function openInSync(
   return stack;
 }
 
-/** Makes an object in the stack's namespace, as a person. */
+/** Creates an object in the stack's namespace, as a user. */
 export async function create(stack: TestStack, object: JsonObject): Promise<void> {
   const metadata = { ...objectAt(object, "metadata"), namespace: stack.namespace };
   await admin().create({ ...object, metadata }, { as: "person" });
 }
 
-/** Gives a Secret other data, as a person. */
+/** Changes a Secret's data, as a user. */
 export async function setData(
   stack: TestStack,
   name: string,
@@ -70,7 +73,7 @@ export async function setData(
   await admin().patch(target, { merge: { data: encoded } }, { as: "person" });
 }
 
-/** How many pod templates a workload has had, by what its controller made: ReplicaSets or ControllerRevisions. */
+/** How many pod templates a workload has had, counted by its ReplicaSets or ControllerRevisions. */
 export async function countRollouts(stack: TestStack, workload: JsonObject): Promise<number> {
   const { namespace } = stack;
   const live = await admin().get(targetIn(namespace, workload));
@@ -83,7 +86,7 @@ export async function countRollouts(stack: TestStack, workload: JsonObject): Pro
   ).length;
 }
 
-/** Makes passes until workloads have had so many pod templates, and all is in sync. */
+/** Runs passes until each workload has had `rollouts` pod templates and the stack is in sync. */
 export async function passUntilRolled(
   stack: TestStack,
   workloads: readonly JsonObject[],
@@ -96,7 +99,7 @@ export async function passUntilRolled(
   });
 }
 
-/** Members of the pod template's annotations that are ours. */
+/** The keys of Lockstep's content annotations on the pod template. */
 export async function givenContents(
   stack: TestStack,
   workload: JsonObject,

@@ -1,6 +1,6 @@
 import type { OtherStack } from "../../../src/core/plan/model/snapshot.ts";
 
-/** The stack `billing` of the same config, which was `invoices` before: not open, with nothing in Git. */
+/** Another stack, `billing`, renamed from `invoices`. It is not open, and has nothing in Git. */
 export function billing(of: Partial<OtherStack> = {}): OtherStack {
   return {
     name: "billing",

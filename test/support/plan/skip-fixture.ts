@@ -31,7 +31,10 @@ export async function colourOf(stack: TestStack): Promise<string | undefined> {
   return textAt(await admin().get(skyIn(stack)), "data", "colour");
 }
 
-/** A person labels the ConfigMap and another one paints it red; the agent's watch has seen both. */
+/**
+ * One user labels the ConfigMap and another changes its colour. Waits until the agent's watch has
+ * seen both.
+ */
 export async function skipAndPaint(stack: TestStack, ...marks: readonly string[]): Promise<void> {
   await label(skyIn(stack), ...(marks.length === 0 ? [`${SKIP}=true`] : marks));
   await patchAsX(skyIn(stack), { data: { colour: "red" } });

@@ -21,11 +21,11 @@ import type { RolloutStatus } from "../../../src/core/rollout/rollout-status.ts"
 import { applyObject, withStatus } from "../agent/server-side-apply.ts";
 import { idFrom } from "./graph-builders.ts";
 
-/** The commit that was applied before, and the one that is in force now. */
+/** The previously applied commit, and the active one. */
 export const OLD = "1".repeat(40);
 export const NEW = "2".repeat(40);
 
-/** Now, in looks that say nothing else. */
+/** The default time of a snapshot. */
 export const NOW_MS = 1_000_000;
 
 export function digest(text: string): string {
@@ -71,9 +71,9 @@ export function rulesOf(more: Partial<StackRules> = {}): StackRules {
 }
 
 export interface WrittenSnapshot {
-  /** What Git says at `NEW`, the commit in force. */
+  /** The manifests at `NEW`, the active commit. */
   readonly git: readonly Manifest[];
-  /** What it said at `OLD`; without it that commit has not been asked for yet. */
+  /** The manifests at `OLD`. If omitted, that commit has not been read yet. */
   readonly before?: readonly Manifest[] | "lost" | "unreachable";
   /** What the cache shows. */
   readonly live?: readonly JsonObject[];
@@ -83,7 +83,7 @@ export interface WrittenSnapshot {
   readonly absent?: readonly string[];
   /** Jobs as they were when they were deleted. */
   readonly gone?: readonly JsonObject[];
-  /** Other sightings, from the cache. */
+  /** Other observations from the cache. */
   readonly seen?: Readonly<Record<string, Observation>>;
   readonly rules?: Partial<StackRules>;
   readonly memory?: ReadonlyMap<ObjectKey, ObjectHistory>;
@@ -91,19 +91,19 @@ export interface WrittenSnapshot {
   readonly unlisted?: Readonly<Record<string, string>>;
   readonly listForbidden?: Readonly<Record<string, string>>;
   readonly unparsed?: readonly string[];
-  /** Live autoscalers, whoever made them. */
+  /** Live autoscalers, managed or not. */
   readonly autoscalers?: readonly JsonObject[];
   /** By namespace: why its autoscalers cannot be listed. */
   readonly unlistedAutoscalers?: Readonly<Record<string, string>>;
   readonly siblings?: readonly OtherStack[];
-  /** Objects of which the other stacks were asked in an earlier pass, and when. */
+  /** When the other stacks were last checked for each object, in an earlier pass. */
   readonly heard?: Readonly<Record<string, number>>;
   readonly confirmedPrune?: string;
   readonly external?: Snapshot["external"];
   readonly isSuspended?: boolean;
 }
 
-/** One look. Objects that are neither live nor absent nor seen have not been looked at. */
+/** Builds a snapshot. Objects that are not in `live`, `absent` or `seen` have not been observed. */
 export function snapshotOf(written: WrittenSnapshot): Snapshot {
   const rules = rulesOf(written.rules);
   const live = written.live ?? [];
@@ -137,7 +137,7 @@ export function snapshotOf(written: WrittenSnapshot): Snapshot {
   };
 }
 
-/** What a look knows beside of the stack's own objects. */
+/** The parts of a snapshot that are not about the stack's own objects. */
 function besidesOf(
   written: WrittenSnapshot,
 ): Pick<
@@ -180,7 +180,7 @@ export function desiredOf(manifests: readonly Manifest[], revision = NEW): Desir
   };
 }
 
-/** Memory of some objects, by id. */
+/** The history of some objects, by id. */
 export function memoryOf(
   written: Readonly<Record<string, Partial<ObjectHistory>>>,
 ): ReadonlyMap<ObjectKey, ObjectHistory> {
@@ -206,7 +206,7 @@ export function runningAt(manifest: Manifest, revision: string, version: string)
   return withStatus(live, { observedGeneration: 1, health: "green", version });
 }
 
-/** The hash of the intent of a manifest of `shop`. */
+/** The hash of the desired object for a manifest of `shop`. */
 export function hashOf(manifest: Manifest): string {
   return buildDesiredObject(manifest, {
     rules: rulesOf(),

@@ -8,7 +8,7 @@ import type { Act, Member } from "./draw-member.ts";
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 const CLIENT_SIDE = "kubectl-client-side-apply";
 
-/** Makes an object before the stack comes: as `kubectl apply` does, or as another GitOps agent. */
+/** Creates an object before the stack exists, as `kubectl apply` or another GitOps agent would. */
 export async function makeUnmanaged(body: JsonObject, isClientSide: boolean): Promise<void> {
   const more = mergePatch(body, { metadata: { labels: { theirs: "1" } } });
   if (!isJsonObject(more)) return;
@@ -17,7 +17,7 @@ export async function makeUnmanaged(body: JsonObject, isClientSide: boolean): Pr
     : admin().apply(more, { as: "kustomize-controller" }));
 }
 
-/** What other people do to a live object; nothing where it is not there. */
+/** Applies the member's foreign change to the live object, if it exists. */
 export async function disturbObject(
   { act, drawn }: Pick<Member, "act" | "drawn">,
   body: JsonObject,
@@ -76,7 +76,7 @@ function withLastApplied(body: JsonObject): JsonObject {
   return marked(body, { annotations: { [LAST_APPLIED]: `${JSON.stringify(body)}\n` } });
 }
 
-/** What the server stores in its place: others who apply the text own nothing else. */
+/** Converts `stringData` to `data`, which is what the server stores and what other managers own. */
 function withoutStringData({ stringData, ...body }: JsonObject): JsonObject {
   if (!isJsonObject(stringData)) return body;
   const data = Object.keys(stringData).map((key): readonly [string, string] => [

@@ -24,29 +24,29 @@ export type Act = keyof typeof ACTS;
 
 /** One object of a state. */
 export interface Member {
-  /** As Git has it at the first commit, and at the second; `undefined`: not at all. */
+  /** The manifest at the first and at the second commit. `undefined` if it is not in Git. */
   readonly before: JsonObject | undefined;
   readonly after: JsonObject | undefined;
   readonly drawn: DrawnObject;
-  /** Somebody made it before the stack came. */
+  /** It existed before the stack did. */
   readonly isTheirs: boolean;
   readonly act: Act;
 }
 
-/** What holds for all objects of a state. */
+/** Settings that all objects of a state share. */
 export interface Scenario {
   readonly dice: Random;
-  /** The stack's. */
+  /** The stack's namespace. */
   readonly namespace: string;
   readonly hasHistory: boolean;
   readonly hasNamespace: boolean;
-  /** Nobody else touches anything, and nothing gets stuck: mostly Git drops something. */
+  /** No foreign changes and no stuck rollouts. Such states mostly test pruning. */
   readonly isCalm: boolean;
   /** By id, in the order in which they were drawn. */
   readonly members: Map<string, Member>;
 }
 
-/** One of the keys, as often as its number says. */
+/** Picks a key with a probability proportional to its weight. */
 export function drawWeighted<Key extends string>(
   dice: Random,
   weights: Readonly<Record<Key, number>>,
@@ -58,7 +58,7 @@ export function drawWeighted<Key extends string>(
   return dice.pick([first, ...more]);
 }
 
-/** The fate of one object. `annotations` are Git's, at both commits. */
+/** Draws what happens to one object. `annotations` are in Git at both commits. */
 export function drawMember(scene: Scenario, drawn: DrawnObject, annotations: JsonObject): Member {
   const { dice, isCalm } = scene;
   const isKept = dice.chance(0.25);
@@ -76,7 +76,7 @@ export function drawMember(scene: Scenario, drawn: DrawnObject, annotations: Jso
   };
 }
 
-/** The second commit's text. */
+/** The manifest at the second commit. */
 function drawNext(scene: Scenario, drawn: DrawnObject, act: Act): JsonObject | undefined {
   const { dice, hasHistory, isCalm } = scene;
   const dropped = isCalm ? 40 : 20;
@@ -99,7 +99,7 @@ function drawNext(scene: Scenario, drawn: DrawnObject, act: Act): JsonObject | u
   }
 }
 
-/** What Git may say beside: a Job may be made anew, an object may be taken over. */
+/** Optional annotations that allow recreating a Job or taking over an object. */
 function leavesOf({ kind }: JsonObject, act: Act, dice: Random): JsonObject {
   if (kind === "Job" && dice.chance(0.5)) return { "lockstep.dev/recreate": "allowed" };
   const isGiven = act === "give it to another stack" && dice.chance(0.4);

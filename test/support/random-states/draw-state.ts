@@ -5,20 +5,20 @@ import { drawMember, drawWeighted, type Member, type Scenario } from "./draw-mem
 import { DRAWN_KINDS, type DrawnBefore, type DrawnKind, type DrawnObject } from "./drawn-kinds.ts";
 import { admissionPolicy, namespaceObject, ownKind } from "./drawn-prerequisites.ts";
 
-/** A repository with two commits, and what the cluster holds when the second one comes. */
+/** A repository with two commits, and the cluster's content when the second one arrives. */
 export interface DrawnState {
   readonly seed: number;
   /** The stack's namespace, made for this state. */
   readonly namespace: string;
-  /** Whether it exists before the stack comes. */
+  /** Whether the namespace exists before the stack does. */
   readonly hasNamespace: boolean;
   /** Lines of the stack's config. */
   readonly config: readonly string[];
-  /** Without a history the first commit is not played. */
+  /** If false, the first commit is not applied. */
   readonly hasHistory: boolean;
-  /** Passes of that history at most: after the first one the agent may have been killed. */
+  /** The most passes for the first commit. A low number models an agent that was killed. */
   readonly passesMax: number;
-  /** Before the second commit a person suspends the stack. */
+  /** A user suspends the stack before the second commit. */
   readonly isSuspended: boolean;
   readonly members: readonly Member[];
   /** Between objects of the second commit. */
@@ -43,7 +43,7 @@ const KINDS: Readonly<Record<DrawnKind, number>> = {
   Gadget: 1,
 };
 
-/** What a reference mostly has to refer to; of what nobody serves there are few. */
+/** The kind that each kind usually refers to. */
 const NEEDS: Partial<Record<DrawnKind, DrawnKind>> = {
   Kibana: "Elasticsearch",
   RoleBinding: "Role",
@@ -134,7 +134,7 @@ function put(scene: Scenario, drawn: DrawnObject, namespace: string): readonly D
   const id = idIn(namespace, drawn.body);
   const after = namespace === "" ? undefined : drawAfter(scene);
   const member = drawMember(scene, drawn, after?.annotations ?? {});
-  // What goes with all that is in it is a matter of its own.
+  // Deleting a cluster-scoped object also deletes its content, which is not modelled here.
   const isSpared = namespace === "" && member.act.startsWith("delete");
   scene.members.set(id, isSpared ? { ...member, act: "nothing" } : member);
   if (namespace === "" || member.after === undefined) return [];
@@ -160,7 +160,10 @@ function putOwnKind(scene: Scenario): readonly DrawnEdge[] {
   return [...edges, [idIn(scene.namespace, object.body), idIn("", crd.body)]];
 }
 
-/** A policy that comes with the second commit: what it refuses can be asked only when it is there. */
+/**
+ * Adds an admission policy in the second commit. A dry run cannot show its rejections until it
+ * exists.
+ */
 function putPolicy(scene: Scenario): void {
   for (const drawn of admissionPolicy(scene.namespace)) {
     put({ ...scene, hasHistory: false, hasNamespace: false }, drawn, "");

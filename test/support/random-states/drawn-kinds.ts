@@ -3,14 +3,14 @@ import { deployment, service, settings } from "../manifests/kube-manifests.ts";
 import { template } from "../manifests/workload-manifests.ts";
 import { elasticObject } from "../rollout/elastic-objects.ts";
 
-/** An object as Git has it first, and merge patches for what may become of it. */
+/** An object's first manifest, and merge patches for its possible changes. */
 export interface DrawnObject {
   readonly body: JsonObject;
   /** The next commit. */
   readonly next: JsonObject;
-  /** A commit that the server does not take, at least where the object exists. */
+  /** A change that the server rejects, at least if the object exists. */
   readonly refused: JsonObject;
-  /** What other people do to the live object: a field of Git's gets another value, one is added, one is removed. */
+  /** Foreign edits of the live object, which change, add or remove a field. */
   readonly edits: {
     readonly change: JsonObject;
     readonly add: JsonObject;
@@ -28,11 +28,11 @@ export interface DrawnBefore {
   readonly elasticsearch: string;
 }
 
-/** Added by other people where a kind has nothing better. */
+/** The foreign edit for kinds that have no better field. */
 export const LABEL: JsonObject = { metadata: { labels: { theirs: "9" } } };
 const UNKNOWN_FIELD: JsonObject = { nobodyKnowsThis: "1" };
 
-/** Kinds of a namespace, each with what the server refuses of it. */
+/** Namespaced kinds, each with a change that the server rejects. */
 export const DRAWN_KINDS = {
   ConfigMap: ({ name }) => ({
     body: settings(name, { mode: "1", kept: "x" }),
@@ -99,7 +99,7 @@ export const DRAWN_KINDS = {
       ...typed("batch/v1", "Job", name),
       spec: { backoffLimit: 1, template: template(name, "1.0.0", { restartPolicy: "Never" }) },
     },
-    // Immutable: with leave in Git it is made anew, else it is refused.
+    // The template is immutable, so the Job is recreated if Git allows it, and rejected otherwise.
     next: { spec: { template: template(name, "1.1.0", { restartPolicy: "Never" }) } },
     refused: { spec: { completions: -1 } },
     edits: { change: { spec: { backoffLimit: 3 } }, add: LABEL, remove: LABEL },
@@ -166,7 +166,7 @@ export const DRAWN_KINDS = {
   Elasticsearch: ({ name }) => elastic("Elasticsearch", name, {}),
   Kibana: ({ name, elasticsearch }) =>
     elastic("Kibana", name, { elasticsearchRef: { name: elasticsearch || "nobody" } }),
-  /** Nobody serves it. */
+  /** A kind that is not served. */
   Gadget: ({ name }) => ({
     body: { ...typed("nowhere.example.com/v1", "Gadget", name), spec: { size: 1 } },
     next: { spec: { size: 2 } },

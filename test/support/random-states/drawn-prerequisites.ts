@@ -39,7 +39,7 @@ export function ownKind(group: string): {
   };
 }
 
-/** Refuses ConfigMaps of one namespace at their next commit. */
+/** Rejects the second commit's ConfigMaps in one namespace. */
 export function admissionPolicy(namespace: string): readonly DrawnObject[] {
   const group = "admissionregistration.k8s.io/v1";
   const resources = { apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"] };

@@ -2,8 +2,8 @@ import { plannedLines, type SentWrite, writeLines } from "../stack/sent-writes.t
 import type { StateResult } from "./state-run.ts";
 
 /**
- * Where the plan and the pass differ, one line each; none when the plan lists exactly what was sent. What the server
- * refused only at its write takes those along that come after it: they are planned, and not sent.
+ * One line per difference between the plan and the writes of the pass. If the server rejects a
+ * write, its dependents are planned but not sent, which is not a difference.
  */
 export function checkState({
   state,
@@ -29,7 +29,7 @@ function idOf(line: string): string {
   return line.slice(0, line.indexOf(" "));
 }
 
-/** What comes after a write that the server refused. */
+/** The objects that depend on a rejected write. */
 function findCut(
   edges: readonly (readonly [string, string])[],
   sent: readonly SentWrite[],
@@ -43,7 +43,7 @@ function findCut(
   return new Set([...cut].filter((id) => !refused.has(id)));
 }
 
-/** A dependent is written when all is answered that was sent for its target. */
+/** Checks that a dependent is written only after all writes of its target have completed. */
 function findDisorder(
   edges: readonly (readonly [string, string])[],
   sent: readonly SentWrite[],
@@ -58,8 +58,8 @@ function findDisorder(
 }
 
 /**
- * Refusals that a dry run would have shown. It could not be asked where the namespace is made or changed in this very pass, and says nothing
- * while a transfer is to take away what may be its cause.
+ * Rejections that a dry run would have predicted. It cannot if the namespace is created or changed
+ * in the same pass, or if a pending ownership transfer may remove the cause.
  */
 function findUnforeseen(
   { config }: StateResult["state"],

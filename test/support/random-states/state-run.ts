@@ -31,13 +31,13 @@ import { SILENT_LOG } from "../time/system-ports.ts";
 import { disturbObject, makeUnmanaged } from "./disturb-object.ts";
 import { type DrawnState, drawState } from "./draw-state.ts";
 
-/** What came of a state: the plan, and what the one pass after it sent. */
+/** The plan for a state, and the writes of the pass after it. */
 export interface StateResult {
   readonly state: DrawnState;
   readonly plan: StackStatus;
   readonly sentByPlan: readonly SentWrite[];
   readonly sentByPass: readonly SentWrite[];
-  /** Somebody else wrote between the plan and the pass's own writes, so that they were of two states. */
+  /** Another client wrote between the plan and the pass, so the two saw different states. */
   readonly isDisturbed: boolean;
 }
 
@@ -53,7 +53,10 @@ interface Place {
 
 const SYNC_TIMEOUT_MS = 30_000;
 
-/** Makes the state of a seed on the real server, plans, and makes one pass. Nobody else may use the user meanwhile. */
+/**
+ * Creates the state of a seed on the real server, plans, and runs one pass. `user` must not be used
+ * concurrently.
+ */
 export async function runState(seed: number, user: TestUser): Promise<StateResult> {
   const suffix = randomBytes(4).toString("hex");
   const namespace = `plan-${seed}-${suffix}`;
@@ -79,7 +82,7 @@ export async function runState(seed: number, user: TestUser): Promise<StateResul
   }
 }
 
-/** What others had made before the stack came. */
+/** Creates the objects that exist before the stack does. */
 async function makeBefore({ members, namespace }: DrawnState): Promise<void> {
   for (const [index, { isTheirs, drawn }] of members.entries()) {
     if (!isTheirs || !isServed(drawn.body)) continue;
@@ -128,7 +131,7 @@ function inNamespace(body: JsonObject, namespace: string): JsonObject {
   return { ...body, metadata: { namespace, ...(isJsonObject(metadata) ? metadata : {}) } };
 }
 
-/** The agent brings the first commit as far as it gets; the Elastic operator plays along. */
+/** Applies the first commit as far as possible, with a simulated Elastic operator. */
 async function live({ stack }: Agent, state: DrawnState): Promise<void> {
   await pass(stack, state);
   if (await runElastic(state)) await pass(stack, state);
@@ -143,7 +146,7 @@ async function pass(stack: Reconciler, state: DrawnState): Promise<void> {
   }
 }
 
-/** Every second one runs what its spec says. */
+/** Marks every second Elastic object as rolled out. */
 async function runElastic({ namespace, members }: DrawnState): Promise<boolean> {
   const wanted = members.filter(
     ({ drawn, before }, index) => isElastic(drawn.body) && before !== undefined && index % 2 === 0,
@@ -203,7 +206,9 @@ async function writesSince(
   return sentWrites(await auditSince(mark, { isWrite: true, user: user.name }), agentNamespace);
 }
 
-/** Before the pass sent anything; or its own writes met somebody else's. */
+/**
+ * Whether another client wrote before the pass's first write, or conflicted with one of its writes.
+ */
 async function wereOthersThere(
   planMark: number,
   { user, namespace }: Place,
@@ -218,7 +223,7 @@ async function wereOthersThere(
   );
 }
 
-/** Endpoints follow pods at their own pace, and nothing of a plan rests on them. */
+/** Endpoints follow pods asynchronously, and no plan depends on them. */
 function isWithin({ namespace, resource, name }: AuditEntry, own: string): boolean {
   if (["events", "endpoints", "endpointslices"].includes(resource)) return false;
   return namespace.startsWith(own) || name.startsWith(own);
@@ -229,7 +234,7 @@ interface Agent {
   readonly lease: LeasePort;
 }
 
-/** An agent of its own, as a command of the program has: it knows nothing but what stands in the cluster. */
+/** Runs a new agent with empty caches, as a CLI command does. */
 async function withAgent<Result>(
   place: Place,
   act: (agent: Agent) => Promise<Result>,

@@ -5,7 +5,7 @@ import { plannedLines } from "../stack/sent-writes.ts";
 import { checkState } from "./state-check.ts";
 import { runState, type StateResult } from "./state-run.ts";
 
-/** Some seeds, the first and the last one with them. */
+/** An inclusive range of seeds. */
 export interface StateRange {
   /** `0-39`: as `PREVIEW_SEED` takes it. */
   readonly seeds: string;
@@ -13,7 +13,7 @@ export interface StateRange {
   readonly last: number;
 }
 
-/** What came of many states. */
+/** The results of many states. */
 export interface StateResults {
   /** Where plan and pass differ, by seed. */
   readonly faults: readonly string[];
@@ -21,7 +21,7 @@ export interface StateResults {
   readonly planned: ReadonlyMap<string, number>;
 }
 
-/** A state into which somebody else's write came between plan and pass is played anew, so often. */
+/** How often a state is tried when another client writes between plan and pass. */
 const TRIES_MAX = 4;
 const STATES = suiteSize({ sample: 20, soak: 200 });
 /** States in one test. */
@@ -42,7 +42,7 @@ export function stateRanges(): readonly StateRange[] {
   });
 }
 
-/** Plays the states of these seeds, as many at a time as there are users. */
+/** Runs the states of these seeds, one at a time for each user. */
 export async function runStates(
   { first, last }: StateRange,
   users: readonly TestUser[],
@@ -50,7 +50,7 @@ export async function runStates(
   const free = [...users];
   const limit = pLimit(users.length);
   const seeds = Array.from({ length: last - first + 1 }, (_, index) => first + index);
-  // All have ended before one is a failure: what still runs would write into the next test.
+  // Waits for all before failing, because one that still runs would write into the next test.
   const ends = await Promise.allSettled(
     seeds.map(async (seed) =>
       limit(async () => {

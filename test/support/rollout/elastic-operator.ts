@@ -4,7 +4,10 @@ import { eventually } from "../runner/eventually.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 import { type ElasticStatus, elasticProgress, setElasticStatus } from "./set-elastic-status.ts";
 
-/** The operator has rolled this object out: it runs the version of its live spec everywhere and has seen all of it. */
+/**
+ * Writes the status of a finished rollout: the live spec's version runs, and its generation is
+ * observed.
+ */
 export async function rollOut(target: Target, changed: ElasticStatus = {}): Promise<void> {
   const live = await admin().get(target);
   await setElasticStatus(admin(), target, { ...elasticProgress(live, true), ...changed });

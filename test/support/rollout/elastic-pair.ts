@@ -20,7 +20,7 @@ export function beat(type: string): Manifest {
   return manifest("Beat/shop/b", { spec });
 }
 
-/** Elasticsearch and Kibana as they were applied at `OLD`, each running what it was told. */
+/** Elasticsearch and Kibana as applied at `OLD`, each running its desired version. */
 export function running(esVersion: string, kbVersion: string): readonly JsonObject[] {
   return [runningAt(es(esVersion), OLD, esVersion), runningAt(kb(kbVersion), OLD, kbVersion)];
 }

@@ -54,7 +54,7 @@ export async function openElasticStack(): Promise<ElasticStack> {
   return scene;
 }
 
-/** The same questions about another agent of the same stack. */
+/** The same helpers for another agent of the same stack. */
 export function viewElasticStack(stack: TestStack): ElasticStack {
   function idOf(tier: Tier): string {
     return elasticId(tier, stack.namespace, NAMES[tier]);

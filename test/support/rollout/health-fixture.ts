@@ -17,10 +17,10 @@ import { briefVerdict } from "./rollout-builders.ts";
 
 /** The spec of a pod with one container. */
 export const ONE_POD: JsonObject = { containers: [{ name: "a", image: "a:1.0.0" }] };
-/** The same of a Job. */
+/** The same for a Job. */
 export const ONE_OFF: JsonObject = { restartPolicy: "Never", ...ONE_POD };
 
-/** A namespace of the real cluster, objects in it, and what the agent makes of them. */
+/** A namespace on the real cluster, with helpers to create objects and assess their health. */
 export interface HealthFixture {
   readonly namespace: string;
   readonly suffix: string;
@@ -31,7 +31,7 @@ export interface HealthFixture {
   autoscaler(target: string): JsonObject;
   job(name: string, spec: JsonObject, pod?: JsonObject): JsonObject;
   webhook(): JsonObject;
-  /** They go when the test ends. */
+  /** The objects are deleted when the test ends. */
   create(...objects: readonly JsonObject[]): Promise<void>;
   judge(object: JsonObject): Promise<string>;
   untilVerdict(object: JsonObject, verdict: string): Promise<void>;
@@ -105,7 +105,7 @@ export async function openHealthFixture(): Promise<HealthFixture> {
   };
 }
 
-/** As the agent asks it before it opens a gate. */
+/** Assesses health as the agent does before it opens a gate. */
 async function judge(cluster: ClusterPort, object: JsonObject): Promise<string> {
   const ref = { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" };
   const paths = compileHealth([]).versionPaths;
@@ -126,12 +126,12 @@ async function judge(cluster: ClusterPort, object: JsonObject): Promise<string> 
   return reading === undefined ? "absent" : briefVerdict(assessHealth(reading));
 }
 
-/** An object without a namespace, with a name that nobody else has. */
+/** A cluster-scoped object with a unique name. */
 export function clusterWide(apiVersion: string, kind: string, spec: JsonObject): JsonObject {
   return { apiVersion, kind, metadata: { name: `x-${randomBytes(4).toString("hex")}` }, spec };
 }
 
-/** A bundle that the API server takes: its own. */
+/** The API server's own CA, as a bundle that it accepts. */
 async function clusterCa(): Promise<string> {
   const target = { apiVersion: "v1", kind: "ConfigMap", namespace: "kube-system" };
   const ca = await admin().get({ ...target, name: "kube-root-ca.crt" });

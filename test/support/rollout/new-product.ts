@@ -7,7 +7,9 @@ import type { Files } from "../git/git-repository.ts";
 import { manifestFiles, settings } from "../manifests/kube-manifests.ts";
 import { elasticObject, elasticTarget } from "./elastic-objects.ts";
 
-/** A product that no cluster knows: its kinds, its namespace and what is in it are all in one revision. */
+/**
+ * A product that is new to the cluster: one revision has its CRDs, its namespace and its objects.
+ */
 export interface NewProduct {
   readonly files: Files;
   /** API group of its kinds. */
@@ -21,7 +23,7 @@ export interface NewProduct {
   readonly kibana: Target;
 }
 
-/** Kinds of a group and a namespace that nobody else has; the kinds go when the test ends. */
+/** Uses a unique group and namespace. The CRDs are deleted when the test ends. */
 export function makeNewProduct(version: string): NewProduct {
   const suffix = randomBytes(4).toString("hex");
   const group = `p${suffix}.test.lockstep.dev`;

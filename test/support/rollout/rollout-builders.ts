@@ -10,7 +10,7 @@ import { idFrom, yaml } from "../plan/graph-builders.ts";
 
 const FACTS: KindFacts = { hasStatusSubresource: true, declaresObservedGeneration: false };
 
-/** A reading of an object that is written as YAML. */
+/** A rollout status for an object. */
 export function readingOf(object: JsonObject, rest: Partial<RolloutStatus> = {}): RolloutStatus {
   return { object, pods: [], replicaSets: [], facts: FACTS, readAtMs: 0, source: "fresh", ...rest };
 }
@@ -138,7 +138,7 @@ export function elastic(
   });
 }
 
-/** A settled party of ours: present, its live spec is what Git wants. */
+/** A settled edge endpoint of this stack: it is present, and its live spec matches Git. */
 export function endpointOf(reading: RolloutStatus, rest: Partial<EdgeEndpoint> = {}): EdgeEndpoint {
   return {
     id: idOf(reading.object),
@@ -155,7 +155,7 @@ export function endpointOf(reading: RolloutStatus, rest: Partial<EdgeEndpoint> =
   };
 }
 
-/** A party that is not in the cluster. */
+/** An edge endpoint that is not in the cluster. */
 export function absentEndpoint(text: string, rest: Partial<EdgeEndpoint> = {}): EdgeEndpoint {
   const present = endpointOf(readingOf(liveObject(text)));
   return { ...present, observation: "absent", rollout: undefined, desired: undefined, ...rest };

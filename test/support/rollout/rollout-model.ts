@@ -10,14 +10,17 @@ import type { RolloutStatus } from "../../../src/core/rollout/rollout-status.ts"
 import { idFrom } from "../plan/graph-builders.ts";
 import { readingOf } from "./rollout-builders.ts";
 
-/** What is asked of an object. `config` stands for all else than its version; a `bad` one hangs after its first pod. */
+/**
+ * An object's desired spec. `config` stands for everything except the version. A `bad` spec hangs
+ * after its first pod.
+ */
 export interface ModelSpec {
   readonly version: number;
   readonly config: number;
   readonly bad: boolean;
 }
 
-/** An object of the model: its truth, of which a reading shows only a part. */
+/** An object's true state in the model, of which its rollout status shows only a part. */
 export interface ModelObject {
   readonly index: number;
   /** `pods`: a StatefulSet; `status`: a kind that reports only its lowest version. */
@@ -35,12 +38,12 @@ function isSameSpec(a: ModelSpec | undefined, b: ModelSpec | undefined): boolean
   return a !== undefined && b !== undefined && revisionOf(a) === revisionOf(b);
 }
 
-/** The highest version that really runs or is about to; below all when nothing is there. */
+/** The highest version that runs or is about to, or -Infinity if the object is absent. */
 export function trueCeil(object: ModelObject): number {
   return Math.max(...truth(object), Number.NEGATIVE_INFINITY);
 }
 
-/** The lowest version that really runs or is about to; below all when nothing is there. */
+/** The lowest version that runs or is about to, or -Infinity if the object is absent. */
 export function trueFloor(object: ModelObject): number {
   return object.live === undefined ? Number.NEGATIVE_INFINITY : Math.min(...truth(object));
 }
@@ -50,7 +53,7 @@ function truth(object: ModelObject): readonly number[] {
   return [...object.pods, object.live.spec].map((each) => each.version);
 }
 
-/** One move of the controller: it observes, or replaces one pod by one of the present spec, if it can. */
+/** One controller step: it observes the spec, or replaces one pod if it can. */
 export function roll(object: ModelObject): void {
   if (object.live === undefined) return;
   if (!object.live.isObserved) {
@@ -65,12 +68,12 @@ export function roll(object: ModelObject): void {
   else if (object.pods.length < REPLICAS) object.pods.push(spec);
 }
 
-/** Somebody else writes the live spec. */
+/** A user writes the live spec. */
 export function edit(object: ModelObject | undefined, spec: ModelSpec): void {
   if (object?.live !== undefined) object.live = { spec, isObserved: false };
 }
 
-/** Somebody else deletes it, and its pods with it. */
+/** A user deletes the object and its pods. */
 export function vanish(object: ModelObject | undefined): void {
   if (object === undefined) return;
   object.live = undefined;
@@ -85,13 +88,16 @@ export function isConverged(object: ModelObject): boolean {
   );
 }
 
-/** One write that the rules allowed, with how things were before. */
+/** A write that the rules allowed, with the versions before it. */
 export interface ModelWrite {
   readonly object: ModelObject;
   readonly before: { readonly ceil: number; readonly floor: number };
 }
 
-/** One pass of the agent over readings made at its start, in the given order. `onWrite` is called after each write. */
+/**
+ * Runs one pass in the given order, on the statuses from its start. `onWrite` is called after each
+ * write.
+ */
 export function runPass(
   model: readonly ModelObject[],
   order: readonly number[],

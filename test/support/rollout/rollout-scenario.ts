@@ -2,8 +2,8 @@ import { auditSince, isPodEnd } from "../cluster/audit-log.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 
 /**
- * What happened in the stack's namespace since the mark, in the order of the audit log: `db written` for each write of a
- * workload by the agent, `a pod of db gone` when a pod's node says that it has stopped.
+ * The events in the stack's namespace since the mark, in audit log order: `db written` for each
+ * workload write by the agent, and `a pod of db gone` when a node reports that a pod has stopped.
  */
 export async function rolloutScenario(stack: TestStack, mark: number): Promise<readonly string[]> {
   const seen = await auditSince(mark, { namespace: stack.namespace, isWrite: true });

@@ -33,7 +33,7 @@ export function elasticProgress(object: JsonObject, isDone: boolean): ElasticSta
     : { ...common, health: "green", count: count + 1, availableNodes: count };
 }
 
-/** Plays the operator: writes the given status fields through `/status`, as field manager `elastic-operator`. */
+/** Writes the status fields through `/status`, as the field manager `elastic-operator`. */
 export async function setElasticStatus(
   client: KubeClient,
   target: Target,

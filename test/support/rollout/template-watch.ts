@@ -12,7 +12,10 @@ import { eventually } from "../runner/eventually.ts";
 
 /** Every pod template that the workloads of a namespace have had, as the store has seen them. */
 export interface WatchedTemplates {
-  /** How many a workload has had; one that comes back after another counts again, and so does a workload that was made anew. */
+  /**
+   * Counts a workload's templates. One that returns after another counts again, as does a recreated
+   * workload.
+   */
   count(name: string): number;
   /** Waits until the version of an object was seen. */
   until(live: JsonObject): Promise<void>;
@@ -26,7 +29,7 @@ interface Seen {
 
 const PLURALS = ["daemonsets", "deployments", "statefulsets"] as const;
 
-/** Watches from before the first workload is made; no version is missed. */
+/** Must start before the first workload is created, so that no version is missed. */
 export async function watchTemplates(
   namespace: string,
   whenDone: (end: () => Promise<void>) => void,
@@ -46,7 +49,7 @@ export async function watchTemplates(
       });
       createInterface({ input: response.body })
         .on("line", (line) => see(line, seen))
-        // It is ended in the middle.
+        // The stream is destroyed midway.
         .on("error", () => {});
     }),
   );
@@ -69,7 +72,7 @@ function see(line: string, seen: Map<string, Seen>): void {
   const before = seen.get(name) ?? NEVER;
   const version = BigInt(resourceVersionOf(object));
   const last = `${uidOf(object)} ${JSON.stringify(objectAt(object, "spec", "template"))}`;
-  // The last word on what is gone repeats its template, and one that is made anew has another uid.
+  // A delete event repeats the last template, and a recreated workload has another uid.
   const count = last === before.last ? before.count : before.count + 1;
   seen.set(name, { count, last, version });
 }

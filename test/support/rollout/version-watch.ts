@@ -35,7 +35,7 @@ export async function watchVersions(
         .on("line", (line) => {
           sights.push(...sightsOf(line));
         })
-        // It is ended in the middle.
+        // The stream is destroyed midway.
         .on("error", () => {});
     }),
   );

@@ -5,8 +5,8 @@ const POLL_MS = { min: 50, max: 200 };
 const TIMEOUT_MS = 30_000;
 
 /**
- * Waits until the check gives something other than `undefined` and `false`, and returns that. A check that throws (a
- * failed `expect`, a refusal) is tried again; the last error is the cause when time is over.
+ * Polls until the check returns something other than `undefined` or `false`, and returns that. A
+ * check that throws is retried, and its last error becomes the cause of a timeout.
  */
 export async function eventually<Value>(
   what: string,

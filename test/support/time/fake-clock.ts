@@ -26,12 +26,12 @@ export class FakeClock implements ClockPort {
     return 0.5;
   }
 
-  /** In how many milliseconds each armed timer rings, the next one first. */
+  /** The remaining time of each timer in milliseconds, the earliest first. */
   delays(): readonly number[] {
     return [...this.#timers].map(({ dueMs }) => dueMs - this.#nowMs).toSorted((a, b) => a - b);
   }
 
-  /** Lets that much time pass; whatever a timer starts goes on until it waits for something else. */
+  /** Advances the clock. Work that a timer starts runs until it waits for something else. */
   async pass(byMs: number): Promise<void> {
     const endMs = this.#nowMs + byMs;
     await settle();
@@ -51,10 +51,10 @@ export class FakeClock implements ClockPort {
   }
 }
 
-/** Rounds of the event loop after which nothing that waits for no timer is under way any more. */
+/** Event loop turns that are enough for all work that does not wait for a timer. */
 const ROUNDS = 10;
 
-/** Lets everything go on that waits for no timer. */
+/** Runs all pending work that does not wait for a timer. */
 export async function settle(): Promise<void> {
   for (let round = 0; round < ROUNDS; round += 1) {
     await new Promise<void>((resolve) => {

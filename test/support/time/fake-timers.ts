@@ -1,6 +1,6 @@
 import type { Timers } from "../../../simulator/src/controllers/runtime/timers.ts";
 
-/** Timers whose time passes only when a test says so. */
+/** Timers that fire only when a test advances them. */
 export interface FakeTimers extends Timers {
   /** Runs what is due within the next `ms`, in order. */
   pass(ms: number): void;

@@ -1,7 +1,7 @@
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import { realClock } from "./real-clock.ts";
 
-/** The machine's clock, and a way to let time pass that nobody waits for. Timers that are set go on as set. */
+/** The real clock, plus an offset that skips time. Timers that are already set keep their delay. */
 export interface MovableClock extends ClockPort {
   move(byMs: number): void;
 }

@@ -11,7 +11,7 @@ export const SYSTEM_CLOCK: ClockPort = {
   random: () => Math.random(),
 };
 
-/** A log that nobody reads. */
+/** A log that discards everything. */
 export const SILENT_LOG: LogPort = {
   debug: () => {},
   info: () => {},

@@ -9,7 +9,7 @@ export function emptyPage(): PageDocument {
   return pageOf();
 }
 
-/** A stack before its first look, one without manifests, and one that was never good. */
+/** A stack before its first pass, one without manifests, and one that never had a valid commit. */
 export function newStacksPage(): PageDocument {
   const commit = "";
   return pageOf(

@@ -5,7 +5,10 @@ import type { Page } from "playwright-core";
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 
-/** What axe-core finds wrong for people with disabilities, one line each: rule and first place. */
+/**
+ * The accessibility violations that axe-core finds, one line each with the rule and the first
+ * element.
+ */
 export async function findViolations(page: Page): Promise<readonly string[]> {
   if (await page.evaluate<boolean>("window.axe === undefined")) await page.evaluate(AXE);
   const results = await page.evaluate<AxeResults>(

@@ -7,7 +7,7 @@ import {
 } from "../documents/status-builder.ts";
 import { pageEdge, pageStack, passRecord } from "./page-builder.ts";
 
-/** Names and values that would like to be markup, to turn the text around, or to have no end. */
+/** Names and values that look like markup, reverse the text direction, or are very long. */
 const HOSTILE_TEXTS = [
   '<img src=x onerror="window.hacked=1">',
   "</script><script>window.hacked=1</script>",

@@ -12,7 +12,7 @@ const KINDS = [
   "HorizontalPodAutoscaler.autoscaling",
 ];
 
-/** 500 objects in six tiers, a few of which move, wait or are stuck. */
+/** 500 objects in six tiers, a few of which are rolling out, held or stalled. */
 export function largePage(): PageDocument {
   const ids = Array.from(
     { length: 500 },

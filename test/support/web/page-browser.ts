@@ -11,7 +11,7 @@ import { programPath } from "../real/programs.ts";
 export interface OpenPage {
   readonly page: Page;
   readonly address: string;
-  /** What the browser complained of, as it came. */
+  /** The browser's errors and warnings, in order. */
   readonly complaints: readonly string[];
   /** Changes what the agent shows. */
   show(next: PageDocument): void;

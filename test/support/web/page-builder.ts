@@ -11,7 +11,7 @@ export function pageOf(...stacks: readonly PageStack[]): PageDocument {
   return { cluster: "demo", stacks };
 }
 
-/** A stack that was looked at four seconds ago. */
+/** A stack whose last pass was four seconds ago. */
 export function pageStack(status: StackStatus, written: Partial<PageStack> = {}): PageStack {
   return {
     status,

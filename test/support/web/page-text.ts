@@ -18,7 +18,7 @@ const BLOCKS: ReadonlySet<string> = new Set([
   "label",
 ]);
 
-/** What a person reads, one line for each block; drawings say nothing. */
+/** The visible text, one line per block, without graphics. */
 export function pageLines(node: PageNode): readonly string[] {
   return textOf(node)
     .split("\n")

@@ -12,7 +12,7 @@ export interface HookToSend {
   readonly body?: string | Buffer;
 }
 
-/** One request to the listener for hooks of this machine, on a connection of its own. */
+/** Sends one request to the local webhook listener, on a new connection. */
 export async function sendHook(port: number, hook: HookToSend): Promise<HttpResult> {
   const { path = "/hooks/git", method = "POST", headers = {}, body = "" } = hook;
   return new Promise((resolve, reject) => {
@@ -46,7 +46,7 @@ export async function sendHook(port: number, hook: HookToSend): Promise<HttpResu
   });
 }
 
-/** What GitHub sends beside a body. */
+/** The headers of a GitHub webhook. */
 export function githubHeaders(secret: string, body: string | Buffer): Headers {
   return {
     "user-agent": "GitHub-Hookshot/044aadd",
@@ -57,7 +57,7 @@ export function githubHeaders(secret: string, body: string | Buffer): Headers {
   };
 }
 
-/** What Gitea sends beside a body. */
+/** The headers of a Gitea webhook. */
 export function giteaHeaders(secret: string, body: string | Buffer): Headers {
   return {
     "x-gitea-event": "push",
@@ -67,12 +67,12 @@ export function giteaHeaders(secret: string, body: string | Buffer): Headers {
   };
 }
 
-/** What Forgejo sends beside a body, without what it sends for Gitea's and GitHub's sake. */
+/** The headers of a Forgejo webhook, without those for compatibility with Gitea and GitHub. */
 export function forgejoHeaders(secret: string, body: string | Buffer): Headers {
   return { "x-forgejo-event": "push", "x-forgejo-signature": hmacOf(secret, body) };
 }
 
-/** What GitLab sends beside a body. */
+/** The headers of a GitLab webhook. */
 export function gitlabHeaders(secret: string): Headers {
   return {
     "user-agent": "GitLab/17.5.0",

@@ -13,7 +13,7 @@ import {
 } from "./elastic-page.ts";
 import { pageOf, pageStack, passRecord } from "./page-builder.ts";
 
-/** One object makes no progress, others wait for it, and more is wrong. */
+/** One stalled object, others that wait for it, and further errors. */
 export function stalledPage(): PageDocument {
   return pageOf(
     pageStack(

@@ -5,22 +5,22 @@ import { onTestFinished } from "vitest";
 import { openWebhookSecret } from "../../../src/adapters/files/secrets.ts";
 import { startWebhookServer } from "../../../src/web/webhooks/server.ts";
 
-/** The secret in the file `secret` of a bench. */
+/** The content of the fixture's `secret` file. */
 export const HOOK_SECRET = "a secret of hooks";
 
-/** A listener for hooks, with what it did. */
+/** A webhook listener, with a record of what it did. */
 export interface WebhookFixture {
   readonly port: number;
   /** Where the file with the secret is. */
   readonly folder: string;
-  /** The repositories of each hook that rang. */
+  /** The repository URLs of each accepted webhook. */
   readonly rung: (readonly string[])[];
   readonly outcomes: string[];
   /** Each line with its fields as JSON. */
   readonly logged: string[];
-  /** Secrets that no line is to show. */
+  /** The secrets that were registered for masking. */
   readonly masked: string[];
-  /** How many stacks look at a hook. */
+  /** How many stacks a webhook triggers. */
   called: number;
   /** Epoch milliseconds. */
   nowMs: number;
