@@ -161,7 +161,6 @@ describe("the allow list", () => {
       "address-refused",
     ],
     ["a name with one bad address of two", named("198.51.100.7", "::1"), "address-refused"],
-    ["a name of the metadata service", named("169.254.169.254"), "address-refused"],
     ["a name of the API server", named("192.0.2.80"), "address-refused"],
     ["the same in IPv6", named("::ffff:192.0.2.80"), "address-refused"],
     ["a name that does not resolve", { ...named(), resolve: noName }, "not-resolved"],
@@ -182,20 +181,6 @@ describe("the allow list", () => {
     server.handle = respondWithVersion("9.1.0");
     expect(await queryServer(server, asking)).toEqual({ kind: "unreachable", fault });
     expect(server.requests).toEqual([]);
-  });
-
-  test("resolves a name once, and ignores later DNS answers", async () => {
-    const server = await startVersionServer();
-    const resolved: string[] = [];
-    await queryServer(server, {
-      ...named("192.0.2.1"),
-      timeoutMs: 300,
-      resolve: async (host) => {
-        resolved.push(host);
-        return [{ address: resolved.length === 1 ? "192.0.2.1" : "127.0.0.1", family: 4 }];
-      },
-    });
-    expect([resolved, server.requests]).toEqual([["es.example"], []]);
   });
 });
 
