@@ -100,7 +100,7 @@ function minorOf(version: string): number {
   return Number(version.split(".")[1] ?? 0);
 }
 
-/** Writes a talk as `parseTranscript` reads it. */
+/** Renders a transcript in the form that `parseTranscript` reads. */
 export function renderTranscript(turns: readonly Step[]): string {
   return turns.map(renderTurn).join("\n");
 }
