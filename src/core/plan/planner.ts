@@ -27,8 +27,8 @@ export class Planner {
   #state: PlanState | undefined;
 
   /**
-   * While the plan has questions, the caller adds their answers to the snapshot and calls again. Yields after each object, so
-   * that the caller can let other work run.
+   * While the plan has queries, the caller adds their results to the snapshot and calls again.
+   * Yields after each object, so that the caller can let other work run.
    *
    * @param snapshot Its maps and sets may be changed in place between calls, but not their values, `rules` or `desired`.
    * @param changed Every object for which an entry of the snapshot was added, replaced or removed since the previous call.

@@ -26,8 +26,8 @@ interface ObjectBody {
 }
 
 /**
- * Edges that Git does not have any more: references of live objects, and the annotations of last applied intents and of
- * orphans. One commit may remove an edge and lower its target's version at once.
+ * Edges that Git no longer has: the references of live objects, and the annotations of last applied
+ * states and of orphans. One commit may remove an edge and downgrade its target at once.
  */
 export function findLiveOnlyEdges(context: PlanContext): readonly Edge[] {
   const { desired, members, rules } = context.snapshot;

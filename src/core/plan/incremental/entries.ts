@@ -68,7 +68,7 @@ export class Entries {
     entry.described = described;
   }
 
-  /** Answers a key of `Look.earlier` from a revision that was active before, which saves a checkout of it. */
+  /** A manifest of a revision that was active before, which saves a checkout of that revision. */
   recall(key: string): Manifest | undefined {
     const entry = this.#byKey.get(subjectOf(key) ?? "");
     if (entry?.applied === undefined) return undefined;

@@ -19,10 +19,10 @@ export interface OrphanCycle {
 }
 
 /**
- * The knots of the orphans that are to go, by member. Git refuses a cycle; two commits, of which the second drops what the first
- * had, may leave one all the same, and so may two tools that wrote the same object.
+ * The dependency cycles among the orphans, by member. A cycle in Git is rejected, but live objects
+ * can form one if they come from different commits or were written by two tools.
  *
- * @param prunable The orphans that nothing keeps, by key.
+ * @param prunable The orphans that are not kept, by key.
  */
 export function findOrphanCycles(
   prunable: ReadonlyMap<ObjectKey, ObjectId>,

@@ -206,8 +206,8 @@ const SUPPORT_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Makes dropped workloads and their permissions wait for dropped custom resources that have a finalizer. Nothing says
- * which workload is the operator, and without it the finalizer stays for ever. Adds no cycle.
+ * Makes dropped workloads and their permissions wait for dropped custom resources that have a finalizer. It is unknown
+ * which workload is the operator, and without the operator the finalizer stays for ever. Adds no cycle.
  *
  * @param prunable The orphans that are to be deleted.
  */

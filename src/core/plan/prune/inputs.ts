@@ -32,7 +32,7 @@ export interface PruneInputs extends OrphanGraph {
   readonly unsettled: (orphan: Orphan) => Queried<ObjectPlan | undefined>;
   /** The object in Git that replaces the orphan and cannot serve yet. */
   readonly unready: (orphan: Orphan) => Queried<ObjectPlan | undefined>;
-  /** `findCycleBreakers`, at the first orphan that waits for somebody. */
+  /** The orphans that go first to break a cycle across stacks. Computed on first use. */
   readonly cycleBreakers: () => ReadonlySet<ObjectKey>;
 }
 

@@ -11,10 +11,10 @@ import { findLive, type Snapshot } from "../model/snapshot.ts";
 import type { Orphan } from "./dependents.ts";
 
 /**
- * Why so many objects are not deleted at once without a person's word: an empty source, or more than the limit. A wrong
- * path, a renamed folder or a generator that gave half of its output look just like a wish to delete.
+ * Why the prune needs confirmation: Git has no objects, or the prune limit is exceeded. A wrong
+ * path, a renamed folder or truncated generator output looks just like an intended removal.
  *
- * @param prunable The orphans that would go.
+ * @param prunable The orphans that would be deleted.
  */
 export function explainPruneLimit(
   prunable: readonly Orphan[],

@@ -6,26 +6,26 @@ import type { AcknowledgeStep, WriteStep } from "../model/plan.ts";
 import type { ObjectHistory, WriteError } from "../model/snapshot.ts";
 import type { RevertScope } from "../policy/revert-request.ts";
 
-/** What was decided on one object. */
+/** The decision for one object, before it is turned into a plan. */
 export interface Decision {
   readonly step: WriteStep | undefined;
   /** Only for a diff: the step of a held change, once its gates open. */
   readonly heldStep?: WriteStep;
   readonly answer: AcknowledgeStep | undefined;
-  /** Which differences the step takes back. */
+  /** Which drift the step reverts. */
   readonly scope: RevertScope;
   readonly blockers: readonly Blocker[];
   readonly overrides: readonly GateOverride[];
   readonly refusal: WriteError | undefined;
   readonly drift: DriftDecision;
   readonly preflight: ObjectHistory["preflight"];
-  /** An answer is missing: the decision is only a sketch. */
+  /** A query is outstanding, so the decision is provisional. */
   readonly hasQueries: boolean;
-  /** Its revert goes as soon as what this pass makes again was seen, which is at once. */
+  /** The write waits only for another step of this plan. The next pass follows at once. */
   readonly waitsForNextPass: boolean;
-  /** `undefined`: whether somebody took something was not looked at. */
+  /** `undefined` if drift was not checked. */
   readonly fight: FightDecision | undefined;
-  /** Its mode or a person says: hands off. */
+  /** Mode `off` or a skip stops all writes. */
   readonly isSkipped: boolean;
   /** When the first timed hold ends. */
   readonly untilMs: number | undefined;

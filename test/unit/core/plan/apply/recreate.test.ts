@@ -20,7 +20,7 @@ const before = manifest(ID, { annotations: RECREATE, spec: "{tag: '1'}" });
 const after = manifest(ID, { annotations: RECREATE, spec: "{tag: '2'}" });
 const PREFLIGHT = `ask preflight ${ID}`;
 
-/** The changed Job, whose update is refused as immutable. */
+/** The changed Job, whose update fails on an immutable field. */
 function change(probe?: ProbeResult): Decided {
   const snapshot = snapshotOf({
     git: [after],
