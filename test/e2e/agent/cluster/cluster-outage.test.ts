@@ -1,3 +1,4 @@
+import { mkdtemp, readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connectKubernetes } from "../../../../src/adapters/kubernetes/connection.ts";
 import type { ClusterPort } from "../../../../src/ports/cluster-port.ts";
@@ -10,6 +11,7 @@ import {
 } from "../../../support/cluster/config-maps.ts";
 import { KubeClient } from "../../../support/cluster/kube-client.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
+import { makeCertificate } from "../../../support/network/make-certificate.ts";
 import { type ControlPlane, startControlPlane } from "../../../support/real/start-control-plane.ts";
 import { writeKubeconfig } from "../../../support/real/write-kubeconfig.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -87,8 +89,8 @@ describeReal("ClusterPort when the API server goes and comes", () => {
 
   test("a server with another certificate is unreachable", async () => {
     const path = `${plane.address.folder}/other-ca.kubeconfig`;
-    // Any certificate that did not sign the server's.
-    const ca = plane.address.ca.split(/(?=-----BEGIN)/)[0] ?? "";
+    const { caFile } = await makeCertificate(await mkdtemp(`${plane.address.folder}/other-ca-`));
+    const ca = await readFile(caFile, "utf8");
     const other = await writeKubeconfig(path, { ...plane.address, ca });
     const cluster = connect(other);
     const refused = await errorOf(cluster.findKind({ group: "", kind: "Pod" }));
