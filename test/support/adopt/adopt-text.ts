@@ -5,17 +5,17 @@ import { parseFile } from "../../../src/core/manifests/parsing/file.ts";
 import type { Json } from "../../../src/core/model/object/json.ts";
 
 export const FILE = "shop/all.yaml";
-/** An object without anything but its name. */
+/** The start of a manifest, with only a name. */
 export const HEAD = "apiVersion: example.dev/v1\nkind: Gadget\nmetadata: {name: a}\n";
 
-/** Of a text that has to be sound. */
+/** Parses the text, and throws if it is invalid. */
 export function manifestsOf(text: string, path = FILE): readonly Manifest[] {
   const parsed = parseFile({ path, text });
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
   return parsed.value.manifests;
 }
 
-/** A path, what the cluster has there, and what Git said when that was found. */
+/** A path, its live value, and its value in Git when the drift was found. */
 export type Change = readonly [path: string, live: Json | undefined, desired?: Json];
 
 function driftsOf(text: string, changes: readonly Change[]): readonly AdoptableDrift[] {
@@ -29,7 +29,7 @@ function driftsOf(text: string, changes: readonly Change[]): readonly AdoptableD
   }));
 }
 
-/** The text after `HEAD` once the changes are adopted, or the reasons against them. */
+/** The text after `HEAD` once the changes are adopted, or the reasons why they were rejected. */
 export function adopt(body: string, ...changes: readonly Change[]): string {
   const head = body.includes("\r\n") ? HEAD.replaceAll("\n", "\r\n") : HEAD;
   const text = /kind"?:/.test(body) ? body : head + body;

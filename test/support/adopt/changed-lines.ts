@@ -2,16 +2,19 @@ import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments } from 
 import type { Step } from "../../../src/core/model/object/json.ts";
 import type { LiveEdit } from "./draw-live-edit.ts";
 
-/** Lines of a text, from 0. */
+/** A range of zero-based line numbers. */
 export interface Lines {
   readonly first: number;
   readonly last: number;
 }
 
-/** The lines of the deepest node on the way that is written there, with its key; by the plain YAML reader. */
+/**
+ * The lines of the deepest node that exists on the edit's path, including its key. It uses the
+ * plain YAML parser.
+ */
 export function ownLines(text: string, edit: LiveEdit): Lines {
   const { lines, way } = wayTo(text, edit);
-  // The last member takes its map with it: that one becomes `{}`.
+  // Removing the last member also changes the parent, which becomes `{}`.
   const takesParent = edit.live === undefined && isOnly(way.at(-2)?.node);
   const { node, start } = way.at(takesParent ? -2 : -1) ?? NOTHING;
   const end = Math.max(rangeOf(node)[1], start);
@@ -21,7 +24,7 @@ export function ownLines(text: string, edit: LiveEdit): Lines {
   };
 }
 
-/** The comments above the only member of a map or item of a list that goes, below the key that holds it. */
+/** The comments between a key and its only child, if the edit removes that child. */
 export function commentsAbove(text: string, edit: LiveEdit): readonly string[] {
   const { lines, way } = wayTo(text, edit);
   const [parent = NOTHING, own = NOTHING] = way.slice(-2);
@@ -81,7 +84,10 @@ function rangeOf(node: unknown): readonly [number, number] {
   return [node.range?.[0] ?? 0, node.range?.[1] ?? 0];
 }
 
-/** The first and last old line that is another one now; the first is after the last when lines were only added. */
+/**
+ * The first and last changed line of the old text. If lines were only added, `first` is greater
+ * than `last`.
+ */
 export function changedLines(before: string, after: string): Lines {
   const [old = [], now = []] = [before, after].map((text) => text.split(/\r?\n/));
   let first = 0;
@@ -96,7 +102,9 @@ export function changedLines(before: string, after: string): Lines {
   return { first, last: old.length - left - 1 };
 }
 
-/** Between brackets the member before the last one loses or gets its comma. */
+/**
+ * Ignores a trailing comma, which a flow collection gains or loses when its last member changes.
+ */
 function isSame(old: string | undefined, now: string | undefined): boolean {
   return (
     old === now || old?.replace(/,(?=\s*(?:#.*)?$)/, "") === now?.replace(/,(?=\s*(?:#.*)?$)/, "")

@@ -52,7 +52,7 @@ const OTHERS: readonly Json[] = [
   [[1], []],
 ];
 
-/** Where in a document something is edited live. */
+/** A live edit of one field of a document. */
 export interface LiveEdit {
   readonly document: number;
   readonly steps: readonly Step[];
@@ -60,7 +60,7 @@ export interface LiveEdit {
   readonly live: Json | undefined;
 }
 
-/** A random place below `spec` of a random object, and what the cluster has there. */
+/** Draws a field below `spec` of a random object, and its live value. */
 export function drawLiveEdit(draw: Draw, values: readonly Json[]): LiveEdit {
   const document = draw(fc.nat, { max: values.length - 1 });
   const value = values[document] ?? null;
@@ -86,7 +86,7 @@ export function drawLiveEdit(draw: Draw, values: readonly Json[]): LiveEdit {
 }
 
 interface Place extends Pick<LiveEdit, "steps" | "path"> {
-  /** Of a list whose items have names. */
+  /** Whether this is an item of a list that is keyed by name. */
   readonly isItem: boolean;
   readonly depth: number;
 }
@@ -115,7 +115,7 @@ function drawChange(draw: Draw, here: Json, place: Place): Edit | undefined {
   return { steps, path, live };
 }
 
-/** What names an item of a list is no value that changes. */
+/** Excludes a list item's name, because it identifies the item. */
 function stepsBelow(here: Json, { isItem }: Place): readonly Step[] {
   if (!isJsonObject(here)) return keyedItems(here);
   return Object.keys(here).filter((key) => !isItem || key !== "name");
@@ -129,7 +129,7 @@ function itemOf(list: Json, index: number): PathElement {
   return { kind: "key", keys: new Map([["name", valueAt(list, index, "name") ?? ""]]) };
 }
 
-/** The indexes of a list whose items all have a name of their own. */
+/** The indexes of a list, if all its items have a name. */
 function keyedItems(value: Json): readonly number[] {
   const names = isJsonList(value) ? value.map((item) => valueAt(item, "name")) : [];
   return names.every((name) => typeof name === "string") ? [...names.keys()] : [];

@@ -21,14 +21,14 @@ export function drawYaml(draw: Draw): string {
 
 interface Pen {
   readonly draw: Draw;
-  /** Anchors whose nodes are written to their end. */
+  /** Anchors whose nodes are complete, so that aliases can refer to them. */
   readonly anchors: { readonly name: string; readonly isMap: boolean }[];
   readonly dash: number;
   readonly indent: number;
   anchorCount: number;
 }
 
-/** A value: what stands beside its key or dash, and the lines below. */
+/** A value: the text after its key or dash, and the lines below. */
 interface Drawn {
   readonly beside: string;
   readonly below: readonly string[];
@@ -67,7 +67,7 @@ function moved(lines: readonly string[], columns: number): readonly string[] {
   return lines.map((line) => (line === "" ? line : " ".repeat(columns) + line));
 }
 
-/** A comment above what follows, an empty line, one of blanks, or nothing. */
+/** Draws comment lines, a blank line, or nothing. */
 function noted({ draw }: Pen): readonly string[] {
   return draw(() =>
     fc.constantFrom<readonly string[]>(

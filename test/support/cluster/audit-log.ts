@@ -4,12 +4,12 @@ import { realCluster } from "./real-cluster.ts";
 
 export type { AuditEntry };
 
-/** Only entries with all of these. */
+/** An entry must match every field that is set. */
 export interface AuditFilter {
   readonly user?: string;
   readonly namespace?: string;
   readonly resource?: string;
-  /** Only writes that are no dry run. */
+  /** Selects writes, excluding dry runs. */
   readonly isWrite?: boolean;
 }
 
@@ -21,14 +21,15 @@ const WRITES: ReadonlySet<string> = new Set([
   "deletecollection",
 ]);
 
-/** A place in the audit log: all that comes later is `auditSince` it. */
+/** The current position in the audit log, for `auditSince`. */
 export async function auditMark(): Promise<number> {
   return (await stat(realCluster().auditLog)).size;
 }
 
 /**
- * The requests that were answered since the mark, in the order of their answers. A watch counts when it begins. The
- * server writes an entry before it ends the answer, so whatever a test has seen is in here.
+ * The requests since the mark, in the order of their responses. A watch counts when it starts. The
+ * server logs a request before it ends the response, so every response that a test has received is
+ * included.
  */
 export async function auditSince(
   mark: number,
@@ -49,7 +50,7 @@ export function briefEntry(entry: AuditEntry): string {
   return `${entry.verb} ${object}${entry.isDryRun ? " dry-run" : ""} ${entry.code}`;
 }
 
-/** The request by which a pod's node says that it has stopped. A busy node may say so again when the pod is gone. */
+/** Whether this is the node's final delete of a stopped pod. A busy node may repeat it. */
 export function isPodEnd(entry: AuditEntry): boolean {
   return (
     entry.verb === "delete" &&

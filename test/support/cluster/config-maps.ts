@@ -4,7 +4,7 @@ import { resourceVersionOf, uidOf } from "../../../src/core/model/object/live-ob
 import type { ObjectRef } from "../../../src/core/model/object/object-id.ts";
 import type { ResourceWatch, Selection } from "../../../src/ports/cluster-port.ts";
 
-/** All ConfigMaps; tests narrow it by spread. */
+/** Selects all ConfigMaps. Tests override its fields to narrow it. */
 export const CONFIG_MAPS: Selection = {
   apiVersion: "v1",
   kind: "ConfigMap",
@@ -27,7 +27,10 @@ export function configMapRef(namespace: string, name: string): ObjectRef {
   return { id: { group: "", kind: "ConfigMap", namespace, name }, apiVersion: "v1" };
 }
 
-/** The body with uid and resource version of the live object, as every apply to an existing object carries them. */
+/**
+ * Adds the live object's uid and resourceVersion to the body, as every apply to an existing object
+ * does.
+ */
 export function guarded(body: JsonObject, live: JsonObject): JsonObject {
   const metadata = objectAt(body, "metadata");
   return {
@@ -51,7 +54,7 @@ export function namesIn(following: ResourceWatch): readonly string[] {
     .toSorted();
 }
 
-/** The `ClusterError` with which a call is refused. */
+/** The `ClusterError` that a call rejects with. */
 export async function errorOf(call: Promise<unknown>): Promise<ClusterError> {
   try {
     await call;

@@ -7,12 +7,15 @@ import type { LogPort } from "../../../src/ports/log-port.ts";
 import { SILENT_LOG, SYSTEM_CLOCK } from "../time/system-ports.ts";
 import { type TestUser, takeUser } from "./real-cluster.ts";
 
-/** The product's connection to the shared control plane, as a user of its own; closed when the test ends. */
+/**
+ * The product's connection to the shared control plane, with its own user. It closes when the test
+ * ends.
+ */
 export interface TestConnection {
   readonly cluster: ClusterPort;
   readonly lease: LeasePort;
   readonly user: TestUser;
-  /** Lines of level error: a defect that the adapter caught. */
+  /** Log lines of level error, which indicate a bug in the adapter. */
   readonly errors: readonly string[];
 }
 

@@ -8,8 +8,8 @@ import { admin } from "./real-cluster.ts";
 const GROUP = "admissionregistration.k8s.io/v1";
 
 /**
- * A ValidatingAdmissionPolicy that refuses each write of a ConfigMap with `data.forbidden` in one namespace; in force when
- * this returns, gone after the test.
+ * Installs a ValidatingAdmissionPolicy that rejects ConfigMaps with `data.forbidden` in one
+ * namespace. It is in effect on return, and is removed after the test.
  */
 export async function denyForbiddenSettings(namespace: string): Promise<void> {
   await denyByPolicy(namespace, {
@@ -26,19 +26,19 @@ export async function denyForbiddenSettings(namespace: string): Promise<void> {
   });
 }
 
-/** In the same way a policy by which no Elasticsearch of the namespace may go down; `es` is one that is there. */
+/** Rejects downgrades of Elasticsearch in the namespace of `es`, which must exist. */
 export async function denyDowngrades(es: Target): Promise<void> {
   const expression = "object.spec.version >= oldObject.spec.version";
   await denyMoves(es, { expression, refused: "0.0.1" });
 }
 
-/** None may go up. */
+/** Rejects upgrades of Elasticsearch in the namespace of `es`, which must exist. */
 export async function denyUpgrades(es: Target): Promise<void> {
   const expression = "object.spec.version <= oldObject.spec.version";
   await denyMoves(es, { expression, refused: "99.0.0" });
 }
 
-/** And one by which no new Job may run the image `run:denied`; `job` is one that does. */
+/** Rejects new Jobs with the image `run:denied`. `job` must be such a Job. */
 export async function denyNewJobs(namespace: string, job: JsonObject): Promise<void> {
   await denyByPolicy(namespace, {
     rule: {
@@ -54,7 +54,11 @@ export async function denyNewJobs(namespace: string, job: JsonObject): Promise<v
   });
 }
 
-/** And one by which the pod template of a Deployment may not change. @returns what takes the policy away. */
+/**
+ * Rejects changes to a Deployment's pod template.
+ *
+ * @returns a function that lifts the policy.
+ */
 export async function denyRollouts(workload: Target): Promise<() => Promise<void>> {
   const { namespace = "", name } = workload;
   const template = { metadata: { annotations: { trial: "1" } } };
@@ -118,9 +122,9 @@ async function denyMoves(
 
 interface Policy {
   readonly rule: JsonObject;
-  /** CEL; what it does not hold for is refused. */
+  /** A CEL expression. Requests for which it is false are rejected. */
   readonly expression: string;
-  /** Is refused once the policy is in force. */
+  /** A request that is rejected once the policy is in effect. */
   readonly trial: () => Promise<void>;
 }
 

@@ -7,7 +7,9 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import { admin } from "./real-cluster.ts";
 
-/** Whether nothing that runs in a namespace moves any more by itself: pods that never get ready are at rest, too. */
+/**
+ * Whether all workloads in a namespace have settled. Pods that never become ready count as settled.
+ */
 export async function isAtRest(namespace: string): Promise<boolean> {
   const [pods = [], deployments = [], sets = [], jobs = []] = await Promise.all(
     [
@@ -39,7 +41,7 @@ function isPodAtRest(pod: JsonObject): boolean {
   return phase === "Running" && (isStuck(pod) || (isReady(pod) && !isOfJob));
 }
 
-/** The controller has counted the pods as they are, and wants no others. */
+/** Whether the workload's status matches its pods, and its controller has nothing left to do. */
 function isRolledOut(workload: JsonObject, pods: readonly JsonObject[]): boolean {
   if (textAt(workload, "metadata", "deletionTimestamp") !== undefined) return true;
   const wanted = numberAt(workload, "spec", "replicas");
@@ -57,7 +59,7 @@ function isRolledOut(workload: JsonObject, pods: readonly JsonObject[]): boolean
   return isCounted && isCurrent && counts.every((field) => countAt(workload, field) === wanted);
 }
 
-/** Items of a list name no kind. */
+/** Items of a list have no `kind`, so this checks the spec. */
 function isSet({ spec }: JsonObject): boolean {
   return textAt(spec, "serviceName") !== undefined;
 }

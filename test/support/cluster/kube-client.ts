@@ -8,7 +8,7 @@ import {
   textAt,
 } from "../../../src/core/model/object/json.ts";
 
-/** Where an API server is and as whom to speak to it. */
+/** The address of an API server and the credentials for it. */
 export interface KubeAddress {
   readonly url: string;
   /** PEM text. */
@@ -16,7 +16,7 @@ export interface KubeAddress {
   readonly token: string;
 }
 
-/** Which object, as tests write it. `namespace` is left out for cluster-scoped kinds. */
+/** Identifies an object. Cluster-scoped kinds have no `namespace`. */
 export interface Target {
   readonly apiVersion: string;
   readonly kind: string;
@@ -24,9 +24,8 @@ export interface Target {
   readonly name: string;
 }
 
-/** How a write is made. */
 export interface WriteOptions {
-  /** Field manager; the client's user agent when left out, as for any client. */
+  /** The field manager. The server defaults it to the client's user agent. */
   readonly as?: string;
   readonly force?: boolean;
   readonly isDryRun?: boolean;
@@ -40,14 +39,14 @@ export interface KubeResponse {
 
 export interface KubeRequest {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
-  /** With the query. */
+  /** Includes the query string. */
   readonly path: string;
   readonly body?: Json | undefined;
   readonly contentType?: string | undefined;
   readonly accept?: string;
 }
 
-/** The server said no to a test's own request. */
+/** An error response to a test's own request. */
 export class KubeRefusal extends Error {
   override readonly name = "KubeRefusal";
   readonly status: number;
@@ -71,8 +70,8 @@ const PATCH_TYPES = {
 } as const;
 
 /**
- * A test actor's raw connection to the API server: JSON in and out, nothing in between, and no code of the product, so
- * that it can judge it. Methods throw `KubeRefusal` on an answer of 400 and more.
+ * A minimal JSON client for the API server. It shares no request code with the product, so tests
+ * can use it to check the product. Methods throw `KubeRefusal` for a status of 400 or above.
  */
 export class KubeClient {
   readonly address: KubeAddress;
@@ -109,7 +108,7 @@ export class KubeClient {
     return this.#send({ method: "POST", path: path + queryOf(options), body: object });
   }
 
-  /** PUT: what a person with `kubectl edit` or a controller does. */
+  /** Sends a PUT, as `kubectl replace` or a controller does. */
   async update(object: JsonObject, options: WriteOptions = {}): Promise<JsonObject> {
     const path = await this.pathOf(targetOf(object), options.subresource);
     return this.#send({ method: "PUT", path: path + queryOf(options), body: object });
@@ -135,7 +134,7 @@ export class KubeClient {
     });
   }
 
-  /** Deletes in the background unless told otherwise. An object that is gone already is fine. */
+  /** Deletes with background propagation by default. A missing object is not an error. */
   async delete(target: Target, options: JsonObject = {}): Promise<void> {
     const answer = await this.request({
       method: "DELETE",
@@ -145,7 +144,10 @@ export class KubeClient {
     if (answer.status !== 404) bodyOf("DELETE", answer);
   }
 
-  /** Any request; refusals are answers. A server that is busy, as with a kind that is new to it, is asked again. */
+  /**
+   * Sends any request, and returns error responses instead of throwing. Retries on 429, which the
+   * server returns for a kind that was just added.
+   */
   async request(sent: KubeRequest): Promise<KubeResponse> {
     for (let tries = 1; tries < BUSY_TRIES_MAX; tries += 1) {
       const answer = await this.#requestOnce(sent);
@@ -196,7 +198,7 @@ export class KubeClient {
   async #pluralOf({ apiVersion, kind }: Target): Promise<string> {
     const known = pluralIn(await this.#resourcesOf(apiVersion), kind);
     if (known !== undefined) return known;
-    // A CRD may have come meanwhile.
+    // A CRD may have been added since discovery was cached.
     this.#resources.delete(apiVersion);
     const found = pluralIn(await this.#resourcesOf(apiVersion), kind);
     if (found === undefined) throw new Error(`the server knows no ${kind} in ${apiVersion}`);

@@ -25,11 +25,11 @@ export interface WebhookRule {
   readonly apiGroup: string;
   /** Plural. */
   readonly resource: string;
-  /** The JSON patch with which each create and update of such an object is answered. */
+  /** Returns the JSON patch for each create and update. */
   readonly mutate: (object: JsonObject) => readonly Json[];
 }
 
-/** A mutating admission webhook of the test's own, in force for one resource of one namespace until the test ends. */
+/** Installs a mutating admission webhook for one resource in one namespace, until the test ends. */
 export async function installWebhook(rule: WebhookRule): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), "webhook-"));
   const { caFile, keyFile } = await makeCertificate(folder);

@@ -1,7 +1,7 @@
 import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
 import { admin } from "./real-cluster.ts";
 
-/** The pods with the label `app` of one value, as they are now. */
+/** The pods whose `app` label has this value. */
 export async function podsOf(namespace: string, app: string): Promise<readonly JsonObject[]> {
   return admin().list({ apiVersion: "v1", kind: "Pod", namespace }, `app=${app}`);
 }
@@ -14,7 +14,7 @@ export function imageOf(pod: JsonObject): string {
   return textAt(pod, "spec", "containers", 0, "image") ?? "";
 }
 
-/** The kubelet says that a pod, which runs already, is ready. */
+/** Marks a running pod as ready, as the kubelet does. */
 export async function makeReady(namespace: string, pod: JsonObject): Promise<void> {
   const conditions = ["Initialized", "ContainersReady", "Ready"].map((type) => ({
     type,

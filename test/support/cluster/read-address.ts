@@ -3,7 +3,7 @@ import { parse } from "yaml";
 import { isJsonObject, textAt } from "../../../src/core/model/object/json.ts";
 import type { KubeAddress } from "./kube-client.ts";
 
-/** How the first user of a kubeconfig reaches its first cluster. */
+/** The address and credentials of a kubeconfig's first cluster and user. */
 export async function readAddress(kubeconfig: string): Promise<KubeAddress> {
   const file: unknown = parse(await readFile(kubeconfig, "utf8"));
   const read = isJsonObject(file) ? file : {};

@@ -26,16 +26,18 @@ export interface AuditEntry {
   readonly isDryRun: boolean;
   /** HTTP status of the answer. */
   readonly code: number;
-  /** The body of a write. `undefined` for reads, and for patches that were not JSON. */
+  /** The body of a write. `undefined` for reads and for patches that are not JSON objects. */
   readonly body: JsonObject | undefined;
-  /** RFC 3339 with microseconds: when the request came. */
+  /** When the request was received, in RFC 3339 with microseconds. */
   readonly at: string;
 }
 
 /**
- * The requests in the API server's audit log from a byte on, in the order of their answers. The line in which that byte stands was
- * begun before it; the last one may be half written: nobody has seen its answer.
- * @param mention Lines without this text are skipped unparsed. Most of the log belongs to other tests.
+ * The requests in the audit log from a byte offset on, in the order of their responses. Partial
+ * lines at either end are skipped.
+ *
+ * @param mention Lines without this text are skipped unparsed. Most of the log belongs to other
+ * tests.
  */
 export async function readAuditFile(
   path: string,

@@ -6,7 +6,7 @@ import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { eventually } from "../runner/eventually.ts";
 import { KubeClient } from "./kube-client.ts";
 
-/** An identity of its own for one test, so that its requests stand apart in the audit log. */
+/** A test's own identity, which identifies its requests in the audit log. */
 export interface TestUser {
   readonly name: string;
   readonly kubeconfig: string;
@@ -43,14 +43,14 @@ export function admin(): KubeClient {
   return adminClient;
 }
 
-/** A new namespace in which pods can run; it stays until the control plane goes. */
+/** Creates a namespace in which pods can run. It is never deleted. */
 export async function freshNamespace(prefix = "test"): Promise<string> {
   const name = `${prefix}-${randomBytes(5).toString("hex")}`;
   await makeNamespace(name);
   return name;
 }
 
-/** The same, named by the test. */
+/** Like `freshNamespace`, with a given name. */
 export async function makeNamespace(name: string): Promise<void> {
   await admin().create({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
   const account = { apiVersion: "v1", kind: "ServiceAccount", namespace: name, name: "default" };
@@ -59,7 +59,7 @@ export async function makeNamespace(name: string): Promise<void> {
 
 const taken = new Set<string>();
 
-/** Takes an identity that no other test has or will have: an administrator, or one without any right. */
+/** Reserves an identity for this test: an administrator, or a user without permissions. */
 export async function takeUser(
   { isAdmin }: { readonly isAdmin: boolean } = { isAdmin: true },
 ): Promise<TestUser> {

@@ -8,10 +8,10 @@ import { admin, makeNamespace, realCluster } from "./real-cluster.ts";
 const RBAC = join(import.meta.dirname, "../../../manifests-example/agent/rbac.yaml");
 
 /**
- * The service account of the shipped `rbac.yaml`, whose two namespaces are those of the workplace. What it makes in the cluster as
- * a whole carries the namespace's name, so that tests do not share it.
+ * Applies the shipped `rbac.yaml` with the test's two namespaces. Cluster-scoped objects get the
+ * namespace's name as a suffix, so that tests do not share them.
  *
- * @returns the path of its kubeconfig.
+ * @returns the path of the ServiceAccount's kubeconfig.
  */
 export async function grantShippedRights(place: Workspace): Promise<string> {
   const { agentNamespace, namespace, folder } = place;

@@ -10,7 +10,7 @@ import type { Json } from "../../../src/core/model/object/json.ts";
 
 export type GivenDrift = Partial<DriftInput> & Pick<DriftInput, "live" | "desired">;
 
-/** `findDrift` of a ConfigMap, our manager `lockstep`, no rules, unless given otherwise. */
+/** Calls `findDrift`. The defaults are a ConfigMap, the manager `lockstep` and no rules. */
 export function findGivenDrift(given: GivenDrift): DriftFinding {
   return findDrift({
     id: { group: "", kind: "ConfigMap", namespace: "shop", name: "c" },
@@ -26,7 +26,10 @@ export function driftLines(given: GivenDrift): readonly string[] {
   return findGivenDrift(given).found.map(briefDrift);
 }
 
-/** `class path desired → live by manager (attribution)`, with `!` when paths are to be moved and `claim` when claimed. */
+/**
+ * Formats a drift as `class path desired → live by manager (attribution)`. `!` marks an ownership
+ * transfer, and `claim` a claim.
+ */
 export function briefDrift({ drift, moves, claims }: FoundDrift): string {
   const who = drift.manager === "" ? "nobody" : `${drift.manager}/${drift.operation}`;
   const others = drift.sharedWith.length === 0 ? "" : ` with ${drift.sharedWith.join(",")}`;
@@ -35,7 +38,7 @@ export function briefDrift({ drift, moves, claims }: FoundDrift): string {
   return `${drift.class} ${drift.path} ${text(drift.desired)} → ${text(drift.live)} by ${who} (${drift.attribution}${others})${moved}${claimed}`;
 }
 
-/** All paths that the drifts of a class would move. */
+/** All paths whose ownership these drifts would transfer. */
 export function movedPaths(found: readonly FoundDrift[]): readonly string[] {
   return found.flatMap(({ moves }) => moves.flatMap(({ paths }) => pathsOf(paths).map(formatPath)));
 }

@@ -15,7 +15,7 @@ import { type MovableClock, movableClock } from "../time/movable-clock.ts";
 
 export const MINUTE_MS = 60_000;
 
-/** A stack in sync, whose clock the test moves and whose passes the test makes. */
+/** A stack in sync. The test moves its clock and runs its passes. */
 export interface FightFixture {
   readonly stack: TestStack;
   readonly clock: MovableClock;
@@ -27,7 +27,7 @@ export async function openFight(
 ): Promise<FightFixture> {
   const clock = movableClock();
   const stack = await openTestStack({ clock, ...options });
-  // Kinds of one name would share the name of a file.
+  // Two kinds with the same name would otherwise get the same file name.
   const files = manifests.flatMap((manifest, index) =>
     Object.entries(manifestFiles(manifest)).map(([file, text]): [string, Files[string]] => [
       `${index}/${file}`,
@@ -35,19 +35,19 @@ export async function openFight(
     ]),
   );
   await stack.commit(Object.fromEntries(files));
-  // Without a Lease: the moved clock would end it.
+  // Runs without a Lease, which would expire when the clock moves.
   await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
   return { stack, clock };
 }
 
-/** What somebody does, and what one pass of the agent then wrote of the stack's objects. */
+/** The result of one pass. */
 export interface Round {
   readonly status: StackStatus;
-  /** `patch configmaps/colours 200`, dry runs and events left out. */
+  /** Such as `patch configmaps/colours 200`. Dry runs and Events are excluded. */
   readonly writes: readonly string[];
 }
 
-/** Somebody takes a field by an Update, and the agent makes one pass that knows of it. */
+/** Changes a field as another manager, then runs one pass that sees the change. */
 export async function changeAndReconcile(
   fixture: FightFixture,
   target: Target,
@@ -59,7 +59,7 @@ export async function changeAndReconcile(
   return reconcile(fixture, target);
 }
 
-/** One pass that knows how the target is now. */
+/** Runs one pass after the watch has caught up with the target. */
 export async function reconcile({ stack }: FightFixture, target: Target): Promise<Round> {
   await untilSeen(stack, target);
   const mark = await auditMark();
@@ -67,7 +67,7 @@ export async function reconcile({ stack }: FightFixture, target: Target): Promis
   return { status, writes: await objectWrites(stack, mark) };
 }
 
-/** What the agent wrote of objects: neither its own parent nor events. */
+/** The agent's writes, excluding its own namespace and Events. */
 export async function objectWrites(stack: TestStack, mark: number): Promise<readonly string[]> {
   const entries = await auditSince(mark, { user: stack.user.name, isWrite: true });
   return entries
@@ -77,7 +77,7 @@ export async function objectWrites(stack: TestStack, mark: number): Promise<read
     .map(briefEntry);
 }
 
-/** Whether an object says that somebody fights for it. */
+/** The message of the object's `Contested` condition, if any. */
 export function contestOf({ objects }: StackStatus, id: string): string | undefined {
   return objects.find((each) => each.id === id)?.conditions.find(({ type }) => type === "Contested")
     ?.message;

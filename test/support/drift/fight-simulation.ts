@@ -11,10 +11,10 @@ import { listFights } from "../../../src/core/drift/fights/summary.ts";
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
 
-/** As the config has them when it says nothing. */
+/** The configuration's defaults. */
 export const FIGHT_RULES: FightRules = { budget: 5, windowMs: 10 * MINUTE_MS, onBudget: "slow" };
 
-/** Somebody takes a place of one object at a time. */
+/** A foreign change of one path at a given time. */
 export interface Move extends Partial<ForeignChange> {
   readonly atMs: number;
 }
@@ -22,16 +22,16 @@ export interface Move extends Partial<ForeignChange> {
 export interface FightResult {
   /** When the object was written, in milliseconds. */
   readonly reverts: readonly number[];
-  /** The places of each of them. */
+  /** The paths of each revert. */
   readonly places: readonly (readonly string[])[];
   readonly fights: ObjectFights;
-  /** From when to when something was contested. */
+  /** The start and end of each contested period. */
   readonly contested: readonly (readonly [number, number])[];
 }
 
 /**
- * Plays one object against somebody, as the agent does: it looks at each move and at each time that it set itself, and one
- * revert takes all back.
+ * Simulates the agent in a fight over one object. It reconciles at each foreign change and at each
+ * requeue time, and one revert undoes all changes.
  */
 export function simulateFight(
   moves: readonly Move[],
@@ -68,7 +68,7 @@ interface FightState {
   readonly contested: [number, number][];
 }
 
-/** One look of the agent, with its revert, and when it looks again by itself. */
+/** Reconciles once, reverts if that is due, and returns the requeue time. */
 function reconcileOnce(
   seen: ObjectFights,
   { taken, reverts, places, contested }: FightState,
@@ -101,7 +101,7 @@ function noteContested(spans: [number, number][], isContested: boolean, nowMs: n
   } else if (isContested) spans.push([nowMs, Number.POSITIVE_INFINITY]);
 }
 
-/** Somebody takes the place every so often, whether it was taken back or not. */
+/** Foreign changes at a fixed interval, whether or not the previous one was reverted. */
 export function every(
   stepMs: number,
   untilMs: number,

@@ -86,7 +86,7 @@ export class OperatedObject {
     return this.stack.pass();
   }
 
-  /** Continues with an agent that remembers nothing. */
+  /** Continues in a new agent, without the old one's in-memory state. */
   async restart(config = this.#options.config ?? []): Promise<StackStatus> {
     this.stack = await openTestStack({ ...this.#options, config, like: this.stack });
     await this.stack.pass();

@@ -15,10 +15,10 @@ import { deployment } from "../manifests/kube-manifests.ts";
 import { passUntil } from "../stack/follow-stack.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 
-/** The name under which the controller of HorizontalPodAutoscalers writes, through `scale`. */
+/** The HorizontalPodAutoscaler controller's field manager, which writes through `scale`. */
 const SCALER = "kube-controller-manager";
 
-/** The commits change the image, which rolls, or a label, which does not. */
+/** A change of the image causes a rollout, and a change of the tier label does not. */
 export function web(more: { image?: string; replicas?: number; tier?: string } = {}): JsonObject {
   return deployment("web", {
     metadata: { labels: { tier: more.tier ?? "a" } },
@@ -40,7 +40,7 @@ export function autoscaler(): JsonObject {
   };
 }
 
-/** As the controller of autoscalers does. */
+/** Scales as the HorizontalPodAutoscaler controller does. */
 export async function scale(target: Target, replicas: number): Promise<void> {
   const patch = { merge: { spec: { replicas } } };
   await admin().patch(target, patch, { as: SCALER, subresource: "scale" });
@@ -69,7 +69,7 @@ export function withBundle(webhook: JsonObject, caBundle: string): JsonObject {
   return { ...webhook, webhooks: [{ ...(isJsonObject(first) ? first : {}), clientConfig }] };
 }
 
-/** All rights on what a stack of a Deployment needs; none on autoscalers. */
+/** Grants everything that a stack with a Deployment needs, except access to autoscalers. */
 export async function grantAllButAutoscalers(user: string): Promise<void> {
   const core = ["configmaps", "events", "namespaces", "pods", "services"];
   const rules = [

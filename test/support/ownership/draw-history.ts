@@ -3,14 +3,14 @@ import { deployment, service, settings } from "../manifests/kube-manifests.ts";
 
 /** One write that a foreign manager tries. */
 export type DrawnWrite =
-  /** `null` takes away. */
+  /** `null` removes a field. */
   | { readonly kind: "merge" | "put"; readonly by: string; readonly patch: JsonObject }
-  /** The whole configuration of this manager from now on. */
+  /** Replaces this manager's whole apply configuration. */
   | { readonly kind: "apply"; readonly by: string; readonly fields: JsonObject }
-  /** Applies what it finds there, and so changes nothing but ownership. */
+  /** Applies the live values, which changes only ownership. */
   | { readonly kind: "take"; readonly by: string; readonly pointers: readonly string[] }
   | { readonly kind: "scale"; readonly by: string; readonly replicas: number }
-  /** Ownership goes as a whole. */
+  /** Clears `managedFields`. */
   | { readonly kind: "reset"; readonly by: string };
 
 export interface DrawnHistory {
@@ -52,7 +52,7 @@ interface DrawnField {
   readonly set: (value: string) => JsonObject;
   readonly pointer: string;
   readonly values: readonly string[];
-  /** How a merge patch takes it away; without it nobody does. */
+  /** The merge patch that removes the field. Without it, the field is never removed. */
   readonly removal?: JsonObject;
 }
 
@@ -78,7 +78,7 @@ function drawWrite({ chance, fields, isDeployment }: DrawContext, person: string
   }
 }
 
-/** Objects are joined; of lists and scalars the last counts. */
+/** Merges objects deeply. For lists and scalars, the last value wins. */
 export function mergeAll(parts: readonly JsonObject[]): JsonObject {
   return parts.reduce<JsonObject>((all, part) => {
     const joined = Object.entries(part).map(([key, value]): [string, Json] => {
@@ -109,7 +109,7 @@ function inPod(pod: (value: string) => JsonObject): (value: string) => JsonObjec
   return (value) => ({ spec: { template: { spec: pod(value) } } });
 }
 
-/** One container, so that a merge patch of the list as a whole says what is in it. */
+/** A merge patch replaces the whole list, so it must hold the complete container. */
 function container(more: JsonObject): JsonObject {
   return { name: "web", image: "web:1.0.0", ...more };
 }
@@ -186,7 +186,7 @@ const KINDS: readonly ((name: string) => {
   }),
 ];
 
-/** Numbers that depend on the seed alone: mulberry32. */
+/** A seeded random number generator (mulberry32). */
 function openChance(seed: number): Chance {
   let state = Math.imul(seed + 1, 0x9e3779b9);
   function next(): number {

@@ -4,14 +4,14 @@ import { admin } from "../cluster/real-cluster.ts";
 import { kubectl } from "../kubectl/kubectl.ts";
 import { marked } from "../manifests/kube-manifests.ts";
 
-/** A tool that installed a namespace before Lockstep came: how it writes, and the marks that it leaves. */
+/** A tool that installed a namespace before Lockstep, with its way of writing and its marks. */
 export interface EarlierTool {
   readonly name: string;
   /** The field manager under which it is recorded. */
   readonly manager: string;
-  /** How Lockstep calls it; empty for a tool that does nothing by itself. */
+  /** Lockstep's name for the tool. Empty for a tool that does not reconcile by itself. */
   readonly agent: string;
-  /** Keys of labels and annotations by which it knows its objects. */
+  /** The label and annotation keys by which the tool tracks its objects. */
   readonly marks: readonly string[];
   /** Writes one object as the tool does at each of its reconciliations. */
   install(namespace: string, manifest: JsonObject): Promise<void>;
@@ -34,9 +34,11 @@ const HELM_ANNOTATIONS = {
 const TRACKING = "argocd.argoproj.io/tracking-id";
 
 /**
- * kubectl is the real one; Flux and Argo CD are played by their field managers, their way to write and their marks.
+ * kubectl is the real program. Flux and Argo CD are imitated by their field managers, requests and
+ * marks.
  *
- * @see https://fluxcd.io/flux/components/kustomize/kustomizations/#controlling-the-apply-behavior-of-resources
+ * @see
+ * https://fluxcd.io/flux/components/kustomize/kustomizations/#controlling-the-apply-behavior-of-resources
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/resource_tracking/
  */
 export const EARLIER_TOOLS: readonly EarlierTool[] = [

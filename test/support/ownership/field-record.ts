@@ -7,9 +7,12 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import type { DriftStatus } from "../../../src/core/report/documents/status-document.ts";
 
-/** A test's own record of who wrote what, made of the answers to its own writes and of nothing else. */
+/**
+ * The test's independent record of which manager wrote each field, built from the objects that its
+ * writes produced.
+ */
 export interface FieldRecord {
-  /** By path of a leaf, or of an item of a list: who changed it last. */
+  /** The last change, by the path of a leaf or list item. */
   readonly written: Map<string, Written>;
   readonly removed: Map<string, Removed>;
   leaves: ReadonlyMap<string, string>;
@@ -24,12 +27,12 @@ interface Removed {
   readonly remover: string;
 }
 
-/** Begins with the object as it is when nobody has written yet. */
+/** Starts a record from the object before any foreign write. */
 export function openRecord(live: JsonObject): FieldRecord {
   return { written: new Map(), removed: new Map(), leaves: leavesOf(live) };
 }
 
-/** Notes one write: what its answer has and the answer before has not. */
+/** Records one write, as the difference from the previous version of the object. */
 export function noteWrite(
   record: FieldRecord,
   write: { readonly by: string; readonly answer: JsonObject },
@@ -50,11 +53,12 @@ export function noteWrite(
 }
 
 /**
- * What is wrong with the names of a drift; empty when each is right or nobody is named. Who is `recorded` has changed the value
- * last; of those who are named as `shared` one has. Who asked for a value that stood there already has not written it.
+ * The errors in a drift's attribution. A `recorded` manager must be the last one that changed the
+ * value, and `shared` managers must include it. Writing an unchanged value does not count. An
+ * `unknown` attribution is never wrong.
  */
 export function checkAttribution(record: FieldRecord, drift: DriftStatus): readonly string[] {
-  // Who owns a field beside us is read off the entries themselves: nobody is said to have written anything.
+  // These classes describe ownership, not a write.
   const isOwnership = drift.class === "coowned" || drift.class === "legacy";
   if (drift.attribution === "unknown" || isOwnership) return [];
   const named = [drift.manager, ...(drift.sharedWith ?? [])];
@@ -67,7 +71,8 @@ export function checkAttribution(record: FieldRecord, drift: DriftStatus): reado
     const isRecorded = drift.attribution === "recorded";
     const right = isRecorded ? [drift.manager] : named;
     if (!right.includes(changer)) return [fault(drift, `${changer} wrote ${path}`)];
-    // A time is that of the manager's last write to the object: never before the one that counts.
+    // An entry's time is that of the manager's last write to the object, so it cannot precede this
+    // change.
     const isEarlier = isRecorded && Date.parse(drift.at) + 1_000 < atMs - LATENESS_MS;
     return isEarlier
       ? [fault(drift, `${path} was written at ${new Date(atMs).toISOString()}`)]
@@ -75,7 +80,7 @@ export function checkAttribution(record: FieldRecord, drift: DriftStatus): reado
   });
 }
 
-/** From the server's clock in a write to our hearing of the answer. */
+/** The longest expected delay between the server's timestamp and the test's. */
 const LATENESS_MS = 10_000;
 
 function at<Value>(map: ReadonlyMap<string, Value>, place: string): readonly [string, Value][] {
@@ -100,7 +105,7 @@ const KEYS: ReadonlyMap<string, readonly string[]> = new Map([
 /** Maps that the server owns as a whole. */
 const ATOMIC = ["selector", "nodeSelector"];
 
-/** What the tests' managers do not write: the server and controllers do. */
+/** Metadata that only the server writes. */
 const APART = ["managedFields", "resourceVersion", "generation", "uid", "creationTimestamp"];
 
 function leavesOf(object: JsonObject): ReadonlyMap<string, string> {

@@ -3,10 +3,10 @@ import { type KubeClient, KubeRefusal, type Target } from "../cluster/kube-clien
 import { type DrawnHistory, type DrawnWrite, mergeAll } from "./draw-history.ts";
 import { type FieldRecord, noteWrite, openRecord } from "./field-record.ts";
 
-/** How often a write that lost a race, or that the server refuses for what it says, is left out. */
+/** A write is skipped if it conflicts or is invalid. */
 const RACE_CODES = [409, 422, 400];
 
-/** Plays the writes of a history one after the other on an object that is there, and records who wrote what. */
+/** Sends a history's writes to an existing object, and records which manager wrote each field. */
 export async function runHistory(
   { writes }: DrawnHistory,
   target: Target,
@@ -27,7 +27,7 @@ export async function runHistory(
   return record;
 }
 
-/** What the body of the write says, without what it takes away. */
+/** The fields that a write sends. */
 function requestBodyOf(write: DrawnWrite, live: JsonObject): JsonObject {
   switch (write.kind) {
     case "merge":
@@ -76,7 +76,10 @@ function identityOf({ apiVersion, kind, namespace = "", name }: Target): JsonObj
   return { apiVersion, kind, metadata: { namespace, name } };
 }
 
-/** The part of an object that stands at a pointer, with the keys of the list items on the way; empty when it is not there. */
+/**
+ * The part of an object at a pointer, including the keys of list items on the path. Empty if it is
+ * absent.
+ */
 function partAt(live: JsonObject, pointer: string): JsonObject {
   const part = partBelow(live, pointer.split("/").slice(1));
   return isJsonObject(part) ? part : {};
@@ -106,7 +109,7 @@ function partBelow(
   return below === undefined ? undefined : { [step]: below };
 }
 
-/** As it stands in a pointer, where a number is text. */
+/** Compares as a pointer does, in which numbers are strings. */
 function isText(value: unknown, text: string): boolean {
   return value === text || (typeof value === "number" && `${value}` === text);
 }

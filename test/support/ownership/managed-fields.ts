@@ -20,22 +20,22 @@ export function entryOf(object: JsonObject, name: string): JsonObject | undefine
 }
 
 /**
- * The paths that an entry owns, leaves and containers that are members themselves:
- * `spec.template.spec.containers[{"name":"web"}].image`. Read from the stored text, without any code of the product.
+ * The paths that an entry owns, such as `spec.template.spec.containers[{"name":"web"}].image`. It
+ * parses `fieldsV1` without the product's code.
  */
 export function ownedPaths(object: JsonObject, name: string): readonly string[] {
   const fields = objectAt(entryOf(object, name), "fieldsV1");
   return fields === undefined ? [] : walk(fields, "").toSorted();
 }
 
-/** Who owns a path. */
+/** The entries that own a path. */
 export function ownersOf(object: JsonObject, path: string): readonly string[] {
   return entriesOf(object).filter((name) => ownedPaths(object, name).includes(path));
 }
 
 /**
- * What F2 compares: the object without what every write moves (managedFields, resourceVersion, generation), without
- * status and without the Deployment controller's revision.
+ * The object as text, without `managedFields`, `resourceVersion`, `generation`, the status and the
+ * Deployment controller's revision.
  */
 export function comparableText(object: JsonObject): string {
   const { status: _, metadata, ...rest } = object;

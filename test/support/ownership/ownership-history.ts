@@ -3,7 +3,7 @@ import type { TrackedResource } from "../../../simulator/src/ownership/tracked-r
 import { trackApply, trackUpdate } from "../../../simulator/src/ownership/tracking.ts";
 import { type JsonObject, listAt, objectAt } from "../../../src/core/model/object/json.ts";
 
-/** One write of a history. Its time in seconds is its place in it, from 1. */
+/** One write of a history. Its time in seconds is its position, counted from 1. */
 export interface Write {
   /** Field manager. */
   readonly by: string;
@@ -15,7 +15,7 @@ export interface Write {
   readonly subresource?: string;
 }
 
-/** What became of an object, or the message of the refusal of its last write. */
+/** The resulting object, and the error of the last write if it was rejected. */
 export function runWrites(
   resource: TrackedResource,
   writes: readonly Write[],
@@ -58,7 +58,7 @@ function carryOut(write: Write, { live, resource, now }: WriteContext): JsonObje
   return trackUpdate({ ...common, next: { ...before, ...write.update, metadata } });
 }
 
-/** The fields of the causes of a refusal with their messages. */
+/** The causes of an API error, each as JSON. */
 export function causesOf(refusal: StatusError | undefined): readonly string[] {
   return listAt(refusal?.details, "causes").map((cause) => JSON.stringify(cause));
 }

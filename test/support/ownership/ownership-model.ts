@@ -71,7 +71,10 @@ export function bodyOf(live: JsonObject): JsonObject {
   return Object.keys(kept).length === 0 ? body : { ...body, metadata: kept };
 }
 
-/** Deep merge as an apply does it: lists of named items by name, all else replaced. What stays as it is, is the same object. */
+/**
+ * Merges deeply, as an apply does: lists of named items merge by name, and other lists are
+ * replaced. Unchanged parts keep their identity.
+ */
 export function mergeJson(live: JsonObject, config: JsonObject): JsonObject {
   const merged = Object.entries(config)
     .map(([name, value]): readonly [string, Json] => [name, mergeValue(valueAt(live, name), value)])
@@ -162,7 +165,7 @@ interface ChangedPaths {
   readonly removed: FieldPath[];
 }
 
-/** A container counts by its existence, a value by what it is. */
+/** Maps and keyed lists are compared by existence, and other values by content. */
 function comparePlaces(
   {
     before,
@@ -195,7 +198,10 @@ function pathsBelow(value: Json, path: FieldPath): readonly FieldPath[] {
   return membersOf(value, path).map((member) => member.path);
 }
 
-/** Whether the path stays for what is in the set: a map for anything in it, a list item only when it is owned itself. */
+/**
+ * Whether the set keeps this path alive. A map stays if any of its fields is owned, and a list item
+ * only if it is owned itself.
+ */
 function isHeld(set: FieldSet, path: FieldPath): boolean {
   const isItem = path.at(-1)?.kind === "key";
   return hasPath(set, path) || (!isItem && nodeAt(set, path) !== undefined);
@@ -224,7 +230,7 @@ function removePath(value: Json, path: FieldPath): Json {
   });
 }
 
-/** Without what a removal left empty. */
+/** Removes empty maps and lists. */
 function cleaned(value: JsonObject): JsonObject {
   const before = Object.entries(value);
   const after = before.flatMap(([name, child]): (readonly [string, Json])[] => {
@@ -247,7 +253,7 @@ function isEmptyContainer(value: Json): boolean {
   return isJsonObject(value) && Object.keys(value).length === 0;
 }
 
-/** What this model wrote and somebody still holds: it need be neither parsed to be known nor written again. */
+/** Caches the field sets that this model has serialized, in both directions. */
 const readings = new WeakMap<JsonObject, FieldSet>();
 const writings = new WeakMap<FieldSet, JsonObject>();
 

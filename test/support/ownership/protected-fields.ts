@@ -16,20 +16,20 @@ import { elasticObject } from "../rollout/elastic-objects.ts";
 import { rollOut } from "../rollout/elastic-operator.ts";
 import { eventually } from "../runner/eventually.ts";
 
-/** The foreign manager: it writes what is protected, and beside it a label that is not. */
+/** The foreign manager. It writes the protected field, and a label that is not protected. */
 export const X = "x-tool";
 
-/** One thing that is never touched. */
+/** A field that the agent never reverts. */
 export interface ProtectedField {
   readonly what: string;
-  /** Makes the server know the kind. */
+  /** Installs the kind's CRD. */
   readonly serve?: () => Promise<void>;
   readonly manifest: (name: string) => JsonObject;
-  /** Nothing is behind it that could make it ready. */
+  /** The object has no backend or controller that could make it ready. */
   readonly isNeverReady?: boolean;
-  /** Gives the live object what is not to be touched. */
+  /** Sets the protected field on the live object. */
   readonly protect?: (target: Target) => Promise<void>;
-  /** What X made before the stack took it over. */
+  /** The object as X created it, before the stack took it over. */
   readonly existing?: (name: string, namespace: string) => Promise<JsonObject>;
   /** The protected value. */
   readonly valueOf: (live: JsonObject) => Json | undefined;
@@ -47,7 +47,9 @@ export async function scaleAsX(target: Target, replicas: number): Promise<void> 
   await admin().patch(target, { merge: { spec: { replicas } } }, { as: X, subresource: "scale" });
 }
 
-/** What the never-touched list names, and what the server, webhooks and subresources wrote. */
+/**
+ * Fields on the never-touched list, and fields written by the server, webhooks and subresources.
+ */
 export const PROTECTED_FIELDS: readonly ProtectedField[] = [
   {
     what: "a finalizer",
@@ -107,7 +109,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
       const volume: Target = { apiVersion: "v1", kind: "PersistentVolume", name: volumeName };
       await admin().create(persistentVolume(volumeName, { storageClassName: target.name }));
       onTestFinished(async () => admin().delete(volume));
-      // A claim on a volume that its controller has not seen yet is bound with the next round only.
+      // If the controller has not seen the volume yet, the claim binds only at its next resync.
       await eventually(
         "the volume is available",
         async () => textAt(await admin().get(volume), "status", "phase") === "Available",
@@ -211,7 +213,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     entries: ["elastic-operator Update status"],
   },
   {
-    // The server notes no owner for a default that is changed through `scale`.
+    // The server records no owner for a default that is changed through `scale`.
     what: "replicas that Git does not set and that came through the scale subresource",
     manifest: (name) => withoutReplicas(deployment(name)),
     protect: async (target) => scaleAsX(target, 3),
@@ -227,7 +229,7 @@ export function caBundle(): string {
   return Buffer.from(realCluster().ca).toString("base64");
 }
 
-/** An address that the server gave away and has back. */
+/** A free cluster IP, found by creating and deleting a Service. */
 async function freeClusterIp(namespace: string): Promise<string> {
   const made = await admin().create(service("address", {}, { namespace }));
   await admin().delete(targetOf(made));

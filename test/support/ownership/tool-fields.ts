@@ -9,7 +9,8 @@ const KEDA = "scaledobject.keda.sh/name";
 const REFRESH = "argocd.argoproj.io/refresh";
 
 /**
- * What cert-manager's injector, KEDA and Argo CD put into objects that are in Git. X plays them: the path protects, not a name.
+ * Fields that cert-manager's injector, KEDA and Argo CD add to objects in Git. X writes them,
+ * because they are protected by path and not by manager.
  *
  * @see https://cert-manager.io/docs/concepts/ca-injector/
  */
@@ -54,7 +55,7 @@ export const TOOL_FIELDS: readonly ProtectedField[] = [
     ownedByX: [`metadata.labels.${KEDA}`],
   },
   {
-    what: "the operation that somebody asked of Argo CD",
+    what: "a pending Argo CD operation",
     serve: async () => serveGuest("Application"),
     manifest: (name) => guestObject("Application", name, { project: "default" }),
     isNeverReady: true,
@@ -63,7 +64,7 @@ export const TOOL_FIELDS: readonly ProtectedField[] = [
     ownedByX: ["operation.sync.revision"],
   },
   {
-    what: "the refresh that somebody asked of Argo CD",
+    what: "a pending Argo CD refresh",
     serve: async () => serveGuest("Application"),
     manifest: (name) => guestObject("Application", name, { project: "default" }),
     isNeverReady: true,
@@ -82,7 +83,7 @@ async function label(target: Target, key: string): Promise<void> {
   await patchAsX(target, { metadata: { labels: { [key]: target.name } } });
 }
 
-/** A CRD of one version, so that nobody asks its conversion webhook anything. */
+/** The CRD has one version, so its conversion webhook is never called. */
 function converted(name: string): JsonObject {
   const group = `${name}.test.lockstep.dev`;
   const schema = { openAPIV3Schema: { type: "object" } };
@@ -106,7 +107,7 @@ function converted(name: string): JsonObject {
   };
 }
 
-/** No Service is behind it. */
+/** An APIService whose Service does not exist. */
 function apiService(name: string): JsonObject {
   const group = `${name}.test.lockstep.dev`;
   return {

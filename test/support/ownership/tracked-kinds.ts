@@ -13,7 +13,7 @@ import {
   textAt,
 } from "../../../src/core/model/object/json.ts";
 
-/** A built-in kind as ownership sees it. */
+/** A built-in kind, as the simulator's field tracking describes it. */
 export function builtInKind(
   apiVersion: string,
   kind: string,
@@ -35,7 +35,7 @@ const TEXT = { type: "string" };
 const TEXTS = { type: "object", additionalProperties: TEXT };
 const SET = { type: "array", "x-kubernetes-list-type": "set", items: TEXT };
 
-/** A list of items by their keys. */
+/** The schema of a list that is merged by these keys. */
 function keyed(keys: readonly string[], properties: JsonObject, more: JsonObject = {}): Json {
   return {
     type: "array",

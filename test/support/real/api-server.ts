@@ -5,7 +5,9 @@ import { addressOf, type ControlPlanePlan } from "./control-plane-plan.ts";
 import { programPath } from "./programs.ts";
 import { untilReady } from "./until-ready.ts";
 
-/** kube-apiserver: the one program that tests end and start again while the rest goes on. */
+/**
+ * Runs kube-apiserver, which tests can restart while the rest of the control plane keeps running.
+ */
 export class ApiServer {
   readonly #plan: ControlPlanePlan;
   readonly #programs: ChildPrograms;
@@ -16,7 +18,7 @@ export class ApiServer {
     this.#programs = programs;
   }
 
-  /** Starts it and waits until it says that it is ready. */
+  /** Starts the server and waits for `/readyz`. */
   async start(): Promise<void> {
     const program = this.#programs.start(
       "kube-apiserver",
@@ -57,10 +59,11 @@ export class ApiServer {
       "--service-cluster-ip-range=10.0.0.0/24",
       `--audit-policy-file=${join(import.meta.dirname, "audit-policy.yaml")}`,
       `--audit-log-path=${auditLog}`,
-      // Blocking: an answer that came back is already in the log. Never rotated while a test reads it.
+      // In blocking mode, a request is in the log before its response arrives. The size limit
+      // prevents rotation.
       "--audit-log-mode=blocking",
       "--audit-log-maxsize=100000",
-      // A test's burst of requests must not be told to wait.
+      // A test's burst of requests must not be throttled.
       "--enable-priority-and-fairness=false",
       "--max-requests-inflight=2000",
       "--max-mutating-requests-inflight=1000",

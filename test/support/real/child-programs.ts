@@ -17,8 +17,8 @@ export interface ChildProgram {
 }
 
 /**
- * Programs that live in one folder and not longer than this process: `stop` ends them in reverse order and removes the
- * folder; when this process is killed, a watchdog does.
+ * Child processes that share a temporary folder. `stop` ends them in reverse order and removes the
+ * folder. If this process is killed, a watchdog does the same.
  */
 export class ChildPrograms {
   readonly #folder: string;
@@ -32,7 +32,7 @@ export class ChildPrograms {
       detached: true,
     });
     this.#watchdog.unref();
-    // The watchdog itself may be killed; then only its help is lost.
+    // A write fails if the watchdog was killed. `stop` still works without it.
     this.#watchdog.stdin?.on("error", () => {});
     this.#tell(`folder ${folder}`);
   }
@@ -66,7 +66,7 @@ export class ChildPrograms {
     return program;
   }
 
-  /** The end of a program's log, for the message of a start that failed. */
+  /** The last lines of a program's log, for the error message of a failed start. */
   async logTail(name: string): Promise<string> {
     const text = await readFile(join(this.#folder, `${name}.log`), "utf8");
     return text.split("\n").slice(-15).join("\n");

@@ -1,19 +1,21 @@
 import type { KubeAddress } from "../cluster/kube-client.ts";
 
-/** All that a test process needs to know about the running control plane; plain data, so it crosses processes. */
+/**
+ * How to reach the running control plane. It is plain data, so it can be passed between processes.
+ */
 export interface ClusterAddress extends KubeAddress {
-  /** Of `admin` (group `system:masters`). */
+  /** The kubeconfig of `admin`, a member of `system:masters`. */
   readonly kubeconfig: string;
   readonly auditLog: string;
   /** The control plane's temporary folder: logs of its programs, kubeconfigs of users. */
   readonly folder: string;
-  /** Identities that nobody uses yet; a test takes one and has its requests apart in the audit log. */
+  /** Unused identities. A test takes one, so that it can find its own requests in the audit log. */
   readonly spareUsers: readonly SpareUser[];
 }
 
 export interface SpareUser {
   readonly name: string;
   readonly token: string;
-  /** In `system:masters`, or without any right. */
+  /** Whether the user is in `system:masters`. Other users have no permissions. */
   readonly isAdmin: boolean;
 }

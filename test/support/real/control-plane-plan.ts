@@ -7,12 +7,12 @@ import type { ClusterAddress, SpareUser } from "./cluster-address.ts";
 import { freePorts } from "./free-ports.ts";
 import { writeKubeconfig } from "./write-kubeconfig.ts";
 
-/** Who has a token in the token file, spare users apart. */
+/** The users in the token file, other than the spare users. */
 export type Program = "admin" | "controller-manager" | "scheduler" | "kwok";
 
 /** Ports, tokens and files of one control plane, chosen before anything runs. */
 export interface ControlPlanePlan {
-  /** Temporary; holds all that the programs write. */
+  /** A temporary folder for everything that the programs write. */
   readonly folder: string;
   readonly etcdUrl: string;
   readonly etcdPeerUrl: string;

@@ -91,8 +91,9 @@ function keywordsOf(schema: Json): JsonObject {
 }
 
 /**
- * What becomes of a zero value (empty text, 0, false, empty list, absent …) when Go writes the object: `dropped`; `kept` as it was sent,
- * so that only what is absent stays absent; `shown`, even when it was absent; `null`, when absent.
+ * What happens to a zero value (empty string, 0, false, empty list) when Go serializes the object.
+ * It is `dropped`, `kept` as it was sent, `shown` even if it was absent, or `null` if it was
+ * absent.
  */
 function zeroOf(go: JsonObject): "dropped" | "kept" | "shown" | "null" {
   const omits = go["omitEmpty"] === true;

@@ -1,11 +1,11 @@
 import { homedir } from "node:os";
 import { join } from "node:path";
 
-/** What the tests' real servers take from the environment, read in this one place. */
+/** The environment variables that the test servers use. */
 export const ENVIRONMENT = {
   /** Binaries built once per machine. */
   cacheDir: join(variable("XDG_CACHE_HOME") ?? join(homedir(), ".cache"), "lockstep-test"),
-  /** Where programs are looked for. */
+  /** The search path for programs. */
   path: variable("PATH") ?? "/usr/local/bin:/usr/bin:/bin",
 } as const;
 

@@ -24,8 +24,8 @@ const KINDS = [
 ] as const;
 
 /**
- * Plays the operator of the Elastic kinds until aborted: each object runs its declared version so long after it was
- * declared, and reports a rollout until then.
+ * Acts as the operator of the Elastic kinds until aborted. Each object reports a rollout for
+ * `takesMs`, and then its declared version.
  */
 export async function runFakeElasticOperator(
   client: KubeClient,
@@ -51,12 +51,12 @@ async function writeStatus(
   try {
     await setElasticStatus(client, targetOf(object), status);
   } catch (error) {
-    // Deleted since the look: the next one knows.
+    // The object was deleted after it was listed.
     if (!(error instanceof KubeRefusal && error.status === 404)) throw error;
   }
 }
 
-/** What to write now; `undefined` when there is nothing to say. */
+/** The status to write now, or `undefined` if it is up to date. */
 function nextStatus(
   object: JsonObject,
   play: { readonly readyAt: Map<string, number>; readonly takesMs: number },

@@ -32,7 +32,7 @@ async function untilServed(admin: KubeClient, crd: JsonObject): Promise<void> {
   const group = textAt(crd, "spec", "group") ?? "";
   const version = textAt(crd, "spec", "versions", 0, "name") ?? "";
   const kind = textAt(crd, "spec", "names", "kind") ?? "";
-  // For a moment after that it is neither in discovery nor has it storage.
+  // Discovery and storage become available a moment after the CRD is established.
   await eventually(`${kind} can be listed`, async () =>
     admin.list({ apiVersion: `${group}/${version}`, kind }),
   );

@@ -10,8 +10,8 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import { describeType, namesIn, type TypeRow } from "./describe-type.ts";
 
-// Writes `simulator/src/schema/kubernetes-types.json`: what a running API server's OpenAPI documents say of the types of its
-// kinds, and what Go's reflection adds (pointers, zero values that are left out, names of types). Facts only, no descriptions.
+// Writes `simulator/src/schema/kubernetes-types.json` from a running API server's OpenAPI documents,
+// plus what Go's reflection adds: pointers, omitted zero values and type names. It copies no descriptions.
 
 const TARGET = join(import.meta.dirname, "../../../simulator/src/schema/kubernetes-types.json");
 const OUTPUT_MAX_BYTES = 64 * 1024 * 1024;
@@ -60,7 +60,7 @@ function schemasOf(document: string): JsonObject {
   return objectAt(parse(text), "components", "schemas") ?? {};
 }
 
-/** Lists are made by the server and never read by it. */
+/** List kinds are left out, because the server never receives them. */
 function isServedKind(schema: JsonObject | undefined): boolean {
   const isList = objectAt(schema, "properties", "items") !== undefined;
   return !isList && listAt(schema, "x-kubernetes-group-version-kind").length > 0;

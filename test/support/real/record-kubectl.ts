@@ -6,7 +6,8 @@ import { runSession } from "../kubectl/session.ts";
 import { joinOutputs, parseTranscript, renderTranscript } from "../kubectl/transcript.ts";
 import { type TranscriptFile, transcriptsAbout } from "../kubectl/transcript-file.ts";
 
-// Holds talks of `simulator/test/fixtures/kubectl-transcripts` with a real cluster (`npm run testbed`) and writes down what it printed.
+// Runs the transcripts in `simulator/test/fixtures/kubectl-transcripts` against a real cluster
+// (`npm run testbed`) and records the output.
 
 const { values, positionals } = parseArgs({
   options: { kubeconfig: { type: "string" } },
@@ -17,7 +18,7 @@ for (const talk of positionals.flatMap(talksIn)) {
   await record(talk);
 }
 
-/** `reads` is a whole theme, `reads/get` one talk. */
+/** `reads` selects a whole topic, and `reads/get` one transcript. */
 function talksIn(written: string): readonly TranscriptFile[] {
   const [theme = "", name] = written.split("/");
   return transcriptsAbout(theme).filter((each) => name === undefined || each.name === name);

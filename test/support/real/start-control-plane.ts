@@ -26,7 +26,7 @@ export interface ControlPlane {
   readonly address: ClusterAddress;
   /** Ends kube-apiserver; etcd and the rest go on. */
   stopApiServer(): Promise<void>;
-  /** Starts it again on the same port and waits until it is ready. */
+  /** Compacts etcd up to the current revision. */
   startApiServer(): Promise<void>;
   /** Makes etcd forget all revisions before the present one. */
   compactEtcd(): Promise<void>;
@@ -35,7 +35,7 @@ export interface ControlPlane {
 }
 
 interface ControlPlaneOptions {
-  /** Without them there is only the API: no pods run, nothing is garbage collected. */
+  /** Without controllers, no pods run and nothing is garbage collected. */
   readonly hasControllers: boolean;
 }
 
@@ -151,7 +151,7 @@ function isReady(node: JsonObject): boolean {
   );
 }
 
-/** Through etcd's JSON gateway, where each answer names the present revision. */
+/** Uses etcd's JSON gateway, whose responses include the current revision. */
 async function compactEtcd(etcdUrl: string): Promise<void> {
   const present = await postTo(`${etcdUrl}/v3/kv/range`, { key: "AA==", limit: "1" });
   const revision = textAt(present, "header", "revision") ?? "";

@@ -15,9 +15,9 @@ import { untilReady } from "./until-ready.ts";
 export interface Gitea {
   /** `http://127.0.0.1:<port>`; a repository is `<url>/<owner>/<name>.git`. */
   readonly url: string;
-  /** As the configuration wants it. */
+  /** The API's base URL, as the configuration expects it. */
   readonly api: string;
-  /** What the administrator sees and does. */
+  /** A client with the administrator's token. */
   readonly admin: GiteaClient;
   /** Ends the program; its data stays. */
   stopServer(): Promise<void>;
@@ -30,9 +30,9 @@ export interface Gitea {
 const ADMIN = "root-of-forge";
 const PROGRAM = "gitea";
 
-/** Starts Gitea with SQLite on a free loopback port; it reaches no other machine. */
+/** Starts Gitea with SQLite on a free loopback port, in offline mode. */
 export async function startGitea(
-  /** What a list gives at most. */
+  /** The maximum number of items on a page of a list. */
   { pageSize = 50 }: { readonly pageSize?: number } = {},
 ): Promise<Gitea> {
   const program = programPath(PROGRAM);

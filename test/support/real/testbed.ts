@@ -21,7 +21,7 @@ const ended = new Promise<void>((resolve) => {
   process.once("SIGINT", resolve);
   process.once("SIGTERM", resolve);
 });
-// The servers run apart from this process; only this timer keeps it here.
+// The servers do not keep the event loop alive, so this timer does.
 const alive = setInterval(() => {}, 60_000);
 const operator = options["no-operator"]
   ? Promise.resolve()

@@ -4,7 +4,7 @@ import type { ChildProgram } from "./child-programs.ts";
 const POLL_MS = 25;
 const TIMEOUT_MS = 60_000;
 
-/** Asks again and again; a program that ended, or a minute without success, is an error. */
+/** Polls until the check passes. Throws if the program exits or a minute passes. */
 export async function untilReady(
   program: ChildProgram,
   check: () => Promise<boolean>,

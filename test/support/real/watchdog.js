@@ -1,6 +1,6 @@
-// Outlives its parent just long enough to clean up after it. The parent writes one line for each
-// thing that must not stay behind: "process <pid>", "gone <pid>" or "folder <path>". When the
-// parent ends in any way, SIGKILL included, this program's input ends, and the rest goes.
+// Cleans up after its parent, which writes one line per change: "process <pid>", "gone <pid>" or
+// "folder <path>". When the parent exits, even by SIGKILL, stdin closes, and the listed processes
+// and folders are removed.
 import { rmSync } from "node:fs";
 import { createInterface } from "node:readline";
 
@@ -9,7 +9,7 @@ const pids = new Set();
 /** @type {Set<string>} */
 const folders = new Set();
 
-// A Ctrl-C reaches the whole foreground group: the parent stops in order, this one waits for it.
+// Ctrl-C reaches the whole foreground group. The watchdog must outlive the parent's shutdown.
 process.on("SIGINT", () => {});
 process.on("SIGTERM", () => {});
 
@@ -25,7 +25,7 @@ lines.on("close", () => {
     try {
       process.kill(pid, "SIGKILL");
     } catch {
-      // It ended by itself.
+      // The process has already exited.
     }
   }
   // A killed etcd may still hold files for a moment.

@@ -30,7 +30,7 @@ export function sourceObject({
   };
 }
 
-/** Other contents have other values, and some other keys, too; a ConfigMap has bytes now and then. */
+/** The content number determines the value and the key. Some ConfigMaps use `binaryData`. */
 export function contentOf(kind: ScenarioSource["kind"], content: number): JsonObject {
   const key = `key-${content % 2}`;
   const text = `value ${content}`;

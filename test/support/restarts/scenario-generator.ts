@@ -14,7 +14,10 @@ import {
 const BURSTS = 6;
 const EVENTS_MAX = 4;
 
-/** What happens to the agent comes from the group's number, all else of a sequence from its own seed alone. */
+/**
+ * The group's number seeds the agent's actions. Each sequence's own seed determines everything
+ * else.
+ */
 export function drawScenario(group: number, seeds: readonly number[]): Scenario {
   const dice = seededRandom(1_000_000 + group);
   const rollAtOnce = dice.pick([1, 3, 50]);
@@ -35,7 +38,7 @@ export function drawScenario(group: number, seeds: readonly number[]): Scenario 
   };
 }
 
-/** Some stacks are watched all the time. What then happens to a sequence is one thing at a time. */
+/** In some groups the agent's loop runs throughout. Their sequences have one event per burst. */
 function isRunning(group: number): boolean {
   return group % 4 === 3;
 }
@@ -65,7 +68,7 @@ function drawSequence(
   const bursts = acts.map((act) => {
     const events: ScenarioEvent[] = [];
     const most = isAlone ? 1 : 1 + dice.int(EVENTS_MAX);
-    // Without any key no content can be told from another: nothing may change meanwhile.
+    // Without a digest key, the agent cannot compare contents, so nothing may change in this burst.
     const count = act === "lose-keys" ? 0 : most;
     for (let drawn = 0; drawn < count; drawn += 1) {
       const event = drawEvent(dice, state, events);
@@ -112,7 +115,10 @@ function drawUse(dice: Random, source: string): ScenarioUse {
   return { source, isOptional: dice.chance(0.3) };
 }
 
-/** One more event of a burst. To one object one thing happens in it; only its content may change twice. */
+/**
+ * Draws the next event of a burst. Each object gets one event per burst, except that its content
+ * may change twice.
+ */
 function drawEvent(
   dice: Random,
   state: ScenarioState,
@@ -142,8 +148,8 @@ const OF_SOURCES = [
 const OF_WORKLOADS = ["image", "image", "annotate", "use", "roll", "lose", "reset"] as const;
 
 /**
- * What the rules leave open is not drawn: one that asks for no restarts is not deleted, for whether the agent has seen it go decides
- * what its return means.
+ * Avoids cases that the rules leave open. An unlabelled source is never deleted, because the effect
+ * of its return depends on whether the agent saw the deletion.
  */
 function drawOfSource(
   dice: Random,
@@ -190,7 +196,7 @@ function drawOfPresent(
   }
 }
 
-/** Mostly one that was never there; now and then that of the start again. */
+/** Usually a new content, and sometimes the initial one again. */
 function drawContent(dice: Random, present: number | undefined): number {
   const fresh = 1 + dice.int(1_000_000);
   return present !== 0 && dice.chance(0.3) ? 0 : fresh;

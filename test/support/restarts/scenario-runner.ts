@@ -26,7 +26,7 @@ import { type Expected, expectAfter, expectStart } from "./template-model.ts";
 
 const QUIET_MS = 60_000;
 
-/** No story draws it. */
+/** A content that no scenario generates. */
 const FOREIGN_CONTENT = 2_000_000;
 
 interface Run {
@@ -35,19 +35,21 @@ interface Run {
   readonly templates: WatchedTemplates;
   stack: TestStack;
   state: ScenarioState;
-  /** Names of the ring's keys, the newest last. */
+  /** The numbers of the digest keys, newest last. */
   keys: readonly number[];
   readonly trace: string[];
 }
 
-/** What a story came to. */
 export interface ScenarioResult {
-  /** One line for each workload that had other pod templates than it should have had, and for each write that nobody asked for. */
+  /**
+   * One line for each workload with the wrong number of pod templates, and for each unexpected
+   * write.
+   */
   readonly faults: readonly string[];
   readonly trace: readonly string[];
 }
 
-/** Plays a story in a namespace of its own and judges each quiet point. */
+/** Runs a scenario in its own namespace, and checks the result after each burst. */
 export async function runScenario(scenario: Scenario, whenDone: WhenDone): Promise<ScenarioResult> {
   const config = configOf(scenario);
   const mark = await auditMark();
@@ -76,7 +78,7 @@ export async function runScenario(scenario: Scenario, whenDone: WhenDone): Promi
   return { faults: [...faults, ...(await findStray(run, mark))], trace: run.trace };
 }
 
-/** The agent writes what is in Git, and nothing else that pods use. */
+/** Finds writes to Secrets and ConfigMaps that are not in Git. */
 async function findStray({ stack, state }: Run, mark: number): Promise<readonly string[]> {
   const ofGit = [...state.sources.values()].filter(({ isInGit }) => isInGit);
   const names = ofGit.map(({ kind, name }) => `${kind.toLowerCase()}s/${name}`);
@@ -108,12 +110,12 @@ async function runBurst(run: Run, { act, events }: Burst): Promise<void> {
   if (isRunning) run.stack.start();
 }
 
-/** Passes until nothing is to be done, and what was decided on is what the server stores. */
+/** Runs passes until the watches have caught up and nothing is left to do. */
 async function settle(run: Run): Promise<void> {
   const { stack } = run;
   if (run.story.isRunning) await untilInSync(run);
   await stack.stop();
-  // What is not followed before a first pass is listed by it.
+  // Before the first pass there are no watches to wait for.
   if (stack.stack.status.revision !== "") {
     await eventually("the watches have caught up", async () => hasCaughtUp(stack));
   }
@@ -126,7 +128,7 @@ async function settle(run: Run): Promise<void> {
   }
 }
 
-/** The loop itself brings it there. */
+/** Waits for the running loop to converge, without extra passes. */
 async function untilInSync({ stack }: Run): Promise<void> {
   await eventually(
     "the loop has done it",
@@ -169,7 +171,7 @@ async function changeKeys(run: Run, act: AgentAction): Promise<void> {
   const { agentNamespace: namespace } = run.stack;
   const target = { apiVersion: "v1", kind: "Secret", namespace, name: "lockstep-digest-keys" };
   const newest = run.keys.at(-1) ?? 1;
-  // Where no workload uses anything, nothing needs them yet.
+  // The keys do not exist until a workload uses a source.
   if (act === "nothing" || (await admin().find(target)) === undefined) return;
   if (act === "rotate") {
     const data = { [`k${newest + 1}`]: randomBytes(32).toString("base64") };
@@ -187,7 +189,7 @@ async function changeKeys(run: Run, act: AgentAction): Promise<void> {
   run.keys = [1];
 }
 
-/** What somebody does who is not Git. */
+/** Performs an event directly on the cluster. */
 async function perform({ stack, state }: Run, event: ScenarioEvent): Promise<void> {
   const { namespace } = stack;
   const source = state.sources.get(event.name);

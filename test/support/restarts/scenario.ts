@@ -1,11 +1,11 @@
-/** A Secret or ConfigMap, as the story has it now. */
+/** The current state of a Secret or ConfigMap in a scenario. */
 export interface ScenarioSource {
   readonly kind: "Secret" | "ConfigMap";
   readonly name: string;
   readonly isInGit: boolean;
-  /** Equal numbers are equal contents; `undefined`: it is not there. */
+  /** Equal numbers mean equal contents. `undefined` if the object is absent. */
   readonly content: number | undefined;
-  /** It asks the agent for restarts. */
+  /** Whether it has the label that enables restarts. */
   readonly isLabelled: boolean;
   /** How often its metadata was edited. */
   readonly note: number;
@@ -16,16 +16,16 @@ export interface ScenarioUse {
   readonly isOptional: boolean;
 }
 
-/** A workload of Git, as the story has it now. */
+/** The current state of a workload in Git. */
 export interface ScenarioWorkload {
   readonly kind: "Deployment" | "StatefulSet" | "DaemonSet";
   readonly name: string;
-  /** What its annotation says of restarts. */
+  /** The value of its `lockstep.dev/restart` annotation. */
   readonly choice: "on" | "off" | undefined;
   readonly uses: readonly ScenarioUse[];
-  /** Of its image: part of the pod template. */
+  /** The image tag, which is part of the pod template. */
   readonly tag: number;
-  /** An annotation of the workload: no part of the pod template. */
+  /** An annotation of the workload, outside the pod template. */
   readonly note: number;
 }
 
@@ -35,7 +35,7 @@ export interface ScenarioState {
   readonly workloads: ReadonlyMap<string, ScenarioWorkload>;
 }
 
-/** One thing that somebody does; `name` is a source's or a workload's. */
+/** One change to the source or workload called `name`. */
 export type ScenarioEvent =
   | { readonly what: "content" | "recreate"; readonly name: string; readonly content: number }
   | { readonly what: "metadata" | "delete"; readonly name: string }
@@ -44,22 +44,22 @@ export type ScenarioEvent =
   | { readonly what: "image" | "annotate"; readonly name: string }
   /** Git changes what the pods use. */
   | { readonly what: "use"; readonly name: string; readonly uses: readonly ScenarioUse[] }
-  /** A source of Git is changed by hand, and taken back. */
+  /** A source in Git is changed by hand, and the agent reverts it. */
   | { readonly what: "drift"; readonly name: string }
-  /** `kubectl rollout restart`, a workload that somebody deletes, and one whose list of owners is emptied. */
+  /** `kubectl rollout restart`, a deletion of the workload, or a reset of its `managedFields`. */
   | { readonly what: "roll" | "lose" | "reset"; readonly name: string };
 
 /** What happens to the agent and its keys before the events of a burst. */
 export type AgentAction =
   | "nothing"
-  /** No agent runs until the events are over, then another process begins. */
+  /** The agent is down during the events, and a new process starts afterwards. */
   | "restart"
-  /** A newer key is added; the older ones go; the whole ring is lost. */
+  /** Adds a newer key, removes the older keys, or deletes all keys. */
   | "rotate"
   | "forget"
   | "lose-keys";
 
-/** Events without a pass between them; a quiet point follows. */
+/** Events without a pass between them. The stack settles after each burst. */
 export interface Burst {
   readonly act: AgentAction;
   readonly events: readonly ScenarioEvent[];
@@ -69,7 +69,7 @@ export interface Scenario {
   readonly start: ScenarioState;
   readonly bursts: readonly Burst[];
   readonly isWatchingAll: boolean;
-  /** The agent's loop runs while things happen; else its passes come after them. */
+  /** Whether the agent's loop runs during the events. Otherwise its passes follow them. */
   readonly isRunning: boolean;
   readonly rollAtOnce: number;
 }

@@ -1,11 +1,14 @@
 import { suiteSize } from "../runner/soak.ts";
 
-/** Several sequences share one stack, and stacks are played side by side. */
+/** The number of sequences that share a stack. Stacks run concurrently. */
 const GROUP = 5;
 /** Both ranges include the seeds that have found a bug. */
 const DEFAULT_RANGE = suiteSize({ sample: "100-129", soak: "30-129" });
 
-/** The seeds to play, by the stack that they share: with `RESTART_SEED=17` only that one, with `RESTART_SEEDS=400-499` those. */
+/**
+ * The seeds to run, grouped by stack. `RESTART_SEED=17` or `RESTART_SEEDS=400-499` overrides the
+ * default.
+ */
 export function scenarioSeeds(): readonly (readonly [group: number, seeds: readonly number[]])[] {
   // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
   const { RESTART_SEED: one, RESTART_SEEDS: range } = process.env;

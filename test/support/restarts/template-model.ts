@@ -7,22 +7,24 @@ import type {
   ScenarioWorkload,
 } from "./scenario.ts";
 
-/** What the pods of a workload know of a source, by the rules for people. */
+/**
+ * The content of a source that a workload's pods started with, according to the documented rules.
+ */
 type Baseline =
   | { readonly kind: "absent" }
   | { readonly kind: "content"; readonly content: number; readonly key: number };
 
-/** What has to be true at a quiet point. */
+/** The expected state once the stack has settled. */
 export interface Expected {
   /** By workload: how many pod templates it has had. */
   readonly templates: ReadonlyMap<string, number>;
-  /** By workload and source: what a change is measured by. */
+  /** The baseline against which changes are detected, by workload and source. */
   readonly known: ReadonlyMap<string, Baseline>;
-  /** Numbers of the keys of the ring, the newest last. */
+  /** The numbers of the digest keys, newest last. */
   readonly keys: readonly number[];
 }
 
-/** Of workloads that were all just made. */
+/** The expected state just after all workloads were created. */
 export function expectStart(scenario: Scenario): Expected {
   const workloads = [...scenario.start.workloads.values()];
   const first = {
@@ -37,9 +39,10 @@ export function expectStart(scenario: Scenario): Expected {
 }
 
 /**
- * The rules in the words of the documentation: another content of a source that is watched makes one new pod template, and so
- * does Git's own change of it, together one. First sight, metadata, an identical recreation, an unknown key, a label that comes or goes
- * make none. A source that is gone changes nothing; one that pods could start without makes one when it appears.
+ * Models the documented rules. A content change of a watched source makes one new pod template,
+ * shared with any template change from Git. The first observation, a metadata change, an identical
+ * recreation, an unknown key, a label change and a deletion make none. An optional source makes one
+ * when it appears.
  */
 export function expectAfter(
   before: Expected,
@@ -115,7 +118,7 @@ function isOther(last: Baseline | undefined, content: number, keys: readonly num
   return keys.includes(last.key) && last.content !== content;
 }
 
-/** No key has the number of an earlier one, also after a ring was lost. */
+/** Key numbers are never reused, even after all keys were lost. */
 function changeKeys(keys: readonly number[], act: AgentAction): readonly number[] {
   const newest = keys.at(-1) ?? 0;
   if (act === "rotate") return [...keys, newest + 1];

@@ -9,18 +9,18 @@ import { versionText } from "./write-manifest.ts";
 
 const POLL_MS = 50;
 
-/** What it does for one generation of one object. */
+/** The status updates for one generation of one object. */
 interface Rollout {
   readonly generation: number;
   readonly steps: readonly ElasticStatus[];
-  /** How many of them are done. */
+  /** The number of steps already written. */
   done: number;
   dueAt: number;
 }
 
 /**
- * Plays the operator of the Elastic kinds in one namespace until aborted. It is slow, begins anew when the spec changes under
- * its hands, and never says a version that is higher than what all pods run.
+ * Acts as the operator of the Elastic kinds in one namespace until aborted. It is slow, starts over
+ * when the spec changes, and never reports a version above the lowest one running.
  */
 export async function runFakeOperator(
   client: KubeClient,
@@ -70,7 +70,8 @@ function stepsOf(
     health: "yellow",
   } as const;
   const isDown = saidVersion !== undefined && saidVersion > version;
-  // The first pod that goes down is the lowest; of those that go up it is the last.
+  // The lowest running version changes with the first pod of a downgrade, and with the last pod of
+  // an upgrade.
   const first = isDown ? { version: versionText(version) } : {};
   const last = { version: versionText(version) };
   const end = { ...last, observedGeneration: generation, phase: "Ready", health: "green" } as const;

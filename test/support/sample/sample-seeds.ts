@@ -3,7 +3,7 @@ import { suiteSize } from "../runner/soak.ts";
 /** The sample has runs with and without a kill. The soak run has every kind of commit and edit. */
 const SEEDS = suiteSize({ sample: 4, soak: 20 });
 
-/** The seeds to play: all of the sample, or with `SAMPLE_SEED` only that one. `SAMPLE_SEEDS` takes more of them. */
+/** The seeds to run. `SAMPLE_SEED` selects one, and `SAMPLE_SEEDS` sets the count. */
 export function sampleSeeds(): readonly number[] {
   const only = numberFrom("SAMPLE_SEED");
   if (only !== undefined) return [only];

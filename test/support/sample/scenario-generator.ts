@@ -1,45 +1,48 @@
 import { type Random, seededRandom } from "../../property/simulation/random.ts";
 
-/** Two kinds whose pods kwok plays, and three for which the test plays the operator. */
+/** kwok runs the pods of the first two kinds, and the test acts as the operator of the others. */
 type PartKind = "Deployment" | "StatefulSet" | "Elasticsearch" | "Kibana" | "ApmServer";
 
-/** One object of the stack. A part only comes after parts before it in the list. */
+/** One object of the stack. It depends only on parts earlier in the list. */
 export interface Part {
   readonly name: string;
   readonly kind: PartKind;
-  /** The operator's, between two of its steps. */
+  /** The fake operator's delay between status updates. */
   readonly paceMs: number;
-  /** The operator says the version before it says that it has seen the spec. */
+  /** The operator reports the version before it updates `observedGeneration`. */
   readonly reportsVersionFirst: boolean;
 }
 
-/** What one commit wants of one part. */
+/** A part's desired state in one commit. */
 export interface DesiredState {
   /** The minor version. */
   readonly version: number;
   readonly replicas: number;
-  /** How long a pod takes until it is ready, and until it is gone. */
+  /** How long a pod takes to become ready, and to stop. */
   readonly readyMs: number;
   readonly stopsMs: number;
   /** Indices of the parts to which it has a lockstep edge. */
   readonly targets: readonly number[];
 }
 
-/** What happens in a story, so long after what was before; or so long after all is as the last commit wants it. */
+/**
+ * One step of a scenario. It runs `afterMs` after the previous step or, with `isAfterRest`, after
+ * the stack has converged.
+ */
 export type Act = { readonly afterMs: number; readonly isAfterRest: boolean } & (
   | { readonly what: "commit"; readonly edits: readonly DesiredState[] }
   | { readonly what: "edit"; readonly part: number; readonly edit: Edit }
-  /** As soon as so many objects carry the last commit. */
+  /** Kills the agent once this many objects have the latest commit. */
   | { readonly what: "kill"; readonly written: number }
 );
 
-/** Somebody else's change of a live object. */
+/** A foreign change to a live object. */
 export type Edit =
   | { readonly field: "label" | "history" }
-  /** `all versions`: somebody rolls back the whole stack by hand. */
+  /** `all versions` rolls back the whole stack by hand. */
   | { readonly field: "replicas" | "version" | "all versions"; readonly value: number };
 
-/** All that is drawn of one seed; only how it interleaves with the cluster is not in it. */
+/** Everything that a seed determines. The interleaving with the cluster varies between runs. */
 export interface Scenario {
   readonly parts: readonly Part[];
   readonly acts: readonly Act[];
@@ -73,7 +76,7 @@ export function drawScenario(seed: number): Scenario {
     wishes = nextDesiredStates(dice, wishes);
     acts.push({ what: "commit", ...drawTime(dice), edits: wishes });
     if (index === killAt) acts.push(...drawKill(dice));
-    // In the middle of what it began.
+    // This edit happens during the commit's rollout.
     if (dice.chance(0.4)) acts.push({ ...drawEdit(dice, parts), isAfterRest: false });
   }
   return { parts, acts };
@@ -94,7 +97,10 @@ function firstDesiredState(dice: Random, index: number): DesiredState {
   };
 }
 
-/** Most go up, most go down, both in one commit, or a reference goes together with a downgrade of what it named. */
+/**
+ * The next commit mostly upgrades, mostly downgrades, does both, or removes an edge while it
+ * downgrades the edge's target.
+ */
 function nextDesiredStates(dice: Random, before: readonly DesiredState[]): readonly DesiredState[] {
   const way = dice.pick(WAYS);
   if (way === "cut") return cutEdge(dice, before);
@@ -133,12 +139,15 @@ function drawSpeeds(dice: Random): { readonly readyMs: number; readonly stopsMs:
 
 function drawTargets(dice: Random, index: number): readonly number[] {
   const earlier = Array.from({ length: index }, (_, target) => target);
-  // The first two always belong together: no story is without an edge.
+  // The second part always depends on the first, so every scenario has an edge.
   if (index === 1) return earlier;
   return earlier.filter((target) => dice.chance(target === index - 1 ? 0.75 : 0.3));
 }
 
-/** No part wants more than its targets; some want as much, so that they have to wait for them. */
+/**
+ * Caps each version at those of its targets. Some are raised to the cap, so that they must wait for
+ * their targets.
+ */
 function satisfiable(
   wishes: readonly DesiredState[],
   wantsAsMuch: () => boolean,
@@ -152,7 +161,7 @@ function satisfiable(
   return fitting;
 }
 
-/** While nobody holds the stack, others have the time to carry out what they want. */
+/** A foreign edit after the kill can roll out while no agent holds the Lease. */
 function drawKill(dice: Random): readonly Act[] {
   const kill: Act = { what: "kill", ...AT_ONCE, written: 1 + dice.int(2) };
   const edit: Edit = { field: "all versions", value: 1 + dice.int(3) };
@@ -168,7 +177,7 @@ function drawEdit(dice: Random, parts: readonly Part[]): Act {
   return { what: "edit", ...drawTime(dice), part: dice.int(parts.length), edit };
 }
 
-/** The story as a part of a title: `4 objects, 3 commits, 1 edit, a kill`. */
+/** Summarizes a scenario for a test title: `4 objects, 3 commits, 1 edit, a kill`. */
 export function briefScenario({ parts, acts }: Scenario): string {
   const edits = acts.filter(({ what }) => what === "edit").length;
   return [

@@ -19,16 +19,19 @@ import type { Act, DesiredState, Edit, Part, Scenario } from "./scenario-generat
 import { traceHistory } from "./trace.ts";
 import { versionText, writeManifest } from "./write-manifest.ts";
 
-/** So long nothing moves at most in a stack that is on its way. A dead agent's Lease is the longest of its pauses. */
+/**
+ * The longest pause in a stack that is still converging. It must cover the expiry of a killed
+ * agent's Lease.
+ */
 const QUIET_MS = 45_000;
 
-/** A story that has no rest goes on without it. */
+/** How long a step waits for convergence before it runs anyway. */
 const REST_MS = 15_000;
 
-/** What is killed was written just before, or nothing is to be written. */
+/** How long a kill waits for the agent's writes. */
 const WRITTEN_MS = 4000;
 
-/** A story while it is played. */
+/** The state of a running scenario. */
 interface Run {
   readonly story: Scenario;
   readonly stack: TestStack;
@@ -41,12 +44,12 @@ interface Run {
   agent: KillableAgent | undefined;
 }
 
-/** What a story came to; the trace says what happened. */
+/** The result of a scenario, with a trace for debugging. */
 export interface ScenarioResult extends CheckResult {
   readonly trace: readonly string[];
 }
 
-/** Plays a story in a namespace of its own with an agent of its own, and judges what the agent wrote. */
+/** Runs a scenario with its own namespace and agent, and checks the agent's writes. */
 export async function runScenario(scenario: Scenario, whenDone: WhenDone): Promise<ScenarioResult> {
   const from = await auditMark();
   const stack = await openTestStack({ whenDone });
@@ -90,7 +93,7 @@ export async function runScenario(scenario: Scenario, whenDone: WhenDone): Promi
   };
 }
 
-/** Where it is to be killed, the agent has to be a process of its own. */
+/** An agent that will be killed must run in its own process. */
 async function start(run: Run, whenDone: WhenDone): Promise<void> {
   const isToBeKilled = run.story.acts.some(({ what }) => what === "kill");
   if (isToBeKilled) run.agent = await startAgent(run.stack, { whenDone });
@@ -113,7 +116,7 @@ async function perform(run: Run, act: Act, whenDone: WhenDone): Promise<void> {
   }
 }
 
-/** Who carries the last commit. */
+/** The objects that have the latest commit. */
 function carriers({ followed: { history }, tip }: Run): readonly string[] {
   return history.names().filter((name) => history.latest(name)?.commit === tip);
 }
@@ -181,7 +184,10 @@ function patchOf({ name }: Part, change: Edit, isWorkload: boolean): JsonObject 
   }
 }
 
-/** Nobody disturbs any more. A slow machine has its time: only a stack that stands still is given up. */
+/**
+ * Waits for convergence for as long as the stack makes progress, so that a slow machine does not
+ * fail the test.
+ */
 async function untilNothingMoves(run: Run): Promise<readonly string[]> {
   const { history } = run.followed;
   const count = history.count;
@@ -189,7 +195,7 @@ async function untilNothingMoves(run: Run): Promise<readonly string[]> {
   return mismatches.length > 0 && history.count > count ? untilNothingMoves(run) : mismatches;
 }
 
-/** Waits until all is as the last commit wants it; else says what is not. */
+/** Waits for convergence, and returns the remaining differences. */
 async function untilConverged(
   { story: scenario, followed, edits: wishes }: Run,
   timeoutMs: number,

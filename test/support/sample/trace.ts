@@ -1,7 +1,7 @@
 import type { History } from "./observer/history.ts";
 import type { Observation } from "./observer/observation.ts";
 
-/** What was seen of versions, line by line, in the order of the store: for who looks for the reason of a fault. */
+/** The version changes in etcd's order, one per line, for debugging a failure. */
 export function traceHistory(history: History): readonly string[] {
   const changes = history.names().flatMap((name) => history.changesOf(name));
   const lines = changes

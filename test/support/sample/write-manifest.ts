@@ -15,7 +15,10 @@ export function versionText(version: number): string {
   return `9.${version}.0`;
 }
 
-/** The manifest of one part of the list as one commit wants it. An edge is a reference where its kinds have one, else an annotation. */
+/**
+ * A part's manifest in one commit. An edge is a reference field if the kinds have one, and
+ * otherwise an annotation.
+ */
 export function writeManifest(
   parts: readonly Part[],
   index: number,

@@ -2,14 +2,14 @@ import { type JsonObject, type Step, valueAt } from "../../../src/core/model/obj
 import type { Random } from "../../property/simulation/random.ts";
 import type { Target } from "../cluster/kube-client.ts";
 
-/** A value that somebody edits live, and where; `null` removes the key. */
+/** A live edit of one value. `null` removes the key. */
 export interface MadeEdit {
   readonly target: Target;
   readonly steps: readonly Step[];
   readonly value: string | number | null;
 }
 
-/** Texts that a careless writer of YAML gets wrong, and plain ones. */
+/** Strings that are easy to serialize wrongly as YAML, and a few plain ones. */
 const TEXTS: readonly [string, ...string[]] = [
   "web",
   "yes",
@@ -169,7 +169,7 @@ spec:
 `;
 }
 
-/** Every place that is edited. */
+/** Every field that can be edited. */
 function places(namespace: string): readonly (readonly [Target, readonly Step[]])[] {
   function at(apiVersion: string, kind: string, name: string): Target {
     return { apiVersion, kind, name, namespace };
@@ -210,7 +210,10 @@ function places(namespace: string): readonly (readonly [Target, readonly Step[]]
   return [...maps, ...notes, ...env, ...ports, ...config];
 }
 
-/** So many edits of different places; `isMapsOnly`: of ConfigMaps, and none removes. A port is a number; only keys of a ConfigMap are removed. */
+/**
+ * Draws `count` edits of different fields. Only ConfigMap keys are ever removed. With `isMapsOnly`,
+ * the edits change only ConfigMaps and remove nothing.
+ */
 export function drawEdits(
   dice: Random,
   count: number,
@@ -223,7 +226,7 @@ export function drawEdits(
     if (place === undefined) break;
     const [target, steps] = place;
     const drawn = drawValue(dice, target, steps);
-    // Nobody owns what is gone: nobody can tell that it was a person who took it.
+    // A removed field has no manager, so the removal could not be attributed to a person.
     edits.push({ target, steps, value: isMapsOnly ? (drawn ?? "web") : drawn });
   }
   return edits;
@@ -233,13 +236,13 @@ function drawValue(dice: Random, { kind }: Target, steps: readonly Step[]): Made
   if (steps.at(-1) === "port") return 1_000 + dice.int(60_000);
   if (kind === "ConfigMap" && dice.chance(0.1)) return null;
   const text = dice.pick(TEXTS);
-  // An empty value of a variable is left out by the server.
+  // The server drops an environment variable's empty value.
   return steps.at(-1) === "value" && text === ""
     ? "x"
     : `${text}${dice.chance(0.5) ? dice.int(1_000) : ""}`;
 }
 
-/** A patch for one object's edits: a JSON patch of what is there, by the object as it is now. */
+/** The JSON patch that makes these edits to the live object. */
 export function patchOf(live: JsonObject, edits: readonly MadeEdit[]): JsonObject[] {
   return edits.flatMap(({ steps, value }) => {
     const path = steps.map((step) => `/${step}`).join("");

@@ -31,10 +31,10 @@ export interface WrittenSource {
   readonly username?: string;
 }
 
-/** Where a stack lives and with what it is joined; all of it is the caller's to make and to close. */
+/** The settings of a test stack. The caller creates and closes the resources in it. */
 export interface StackConnection {
   readonly name: string;
-  /** What the reports call the cluster; by default `test`. */
+  /** The cluster's name in reports. Defaults to `test`. */
   readonly clusterName?: string | undefined;
   readonly namespace: string;
   readonly agentNamespace: string;
@@ -43,13 +43,13 @@ export interface StackConnection {
   readonly kubeconfig: string;
   /** The agent's working folder. */
   readonly folder: string;
-  /** Lines of the stack's config, each indented by nothing: `mode: observe`. */
+  /** Unindented lines of the stack's configuration, such as `mode: observe`. */
   readonly config: readonly string[];
   /** Earlier names of the field manager. */
   readonly renamedFrom?: readonly string[];
   /** Other stacks of the same config, by name, each with its repository. */
   readonly siblings: ReadonlyMap<string, WrittenSource>;
-  /** The stacks of the agent that are open. */
+  /** The agent's open stacks. */
   readonly family: StackRegistry;
   readonly wrapCluster: (cluster: ClusterPort) => ClusterPort;
   readonly log: LogPort;
@@ -57,7 +57,10 @@ export interface StackConnection {
   readonly installation?: Installation | undefined;
 }
 
-/** Joins the real agent code to a real server and a real repository, as `main.ts` does; knows no test runner. */
+/**
+ * Connects the real agent code to a real server and repository, as `main.ts` does. It does not
+ * depend on Vitest.
+ */
 export function connectStack(to: StackConnection): {
   readonly stack: Reconciler;
   readonly lease: LeasePort;

@@ -3,7 +3,7 @@ import { type AuditEntry, auditSince } from "../cluster/audit-log.ts";
 import { eventually } from "../runner/eventually.ts";
 import type { TestStack } from "./test-stack.ts";
 
-/** Makes passes until the status satisfies the check. */
+/** Runs passes until the status satisfies the check. */
 export async function passUntil(
   stack: TestStack,
   what: string,
@@ -15,21 +15,24 @@ export async function passUntil(
   });
 }
 
-/** Makes so many passes, to show that none of them does anything. */
+/** Runs a fixed number of passes, usually to show that they write nothing. */
 export async function passes(stack: TestStack, count: number): Promise<void> {
   for (let made = 0; made < count; made += 1) {
     await stack.pass();
   }
 }
 
-/** What the stack's agent wrote in the stack's namespace since the mark, dry runs and events left out. */
+/** The agent's writes in the stack's namespace since the mark, excluding dry runs and Events. */
 export async function writesSince(stack: TestStack, mark: number): Promise<readonly AuditEntry[]> {
   const { namespace, user } = stack;
   const entries = await auditSince(mark, { user: user.name, namespace, isWrite: true });
   return entries.filter((each) => each.resource !== "events");
 }
 
-/** The shut gates of an object, one line each: `Elasticsearch/logs VersionBehind wants 9.1.0 has 8.19.2`. */
+/**
+ * The closed gates of an object, one line each: `Elasticsearch/logs VersionBehind wants 9.1.0 has
+ * 8.19.2`.
+ */
 export function blockersOf(stack: TestStack, id: string): readonly string[] {
   const { blockers = [] } = stack.object(id) ?? {};
   return blockers.map(

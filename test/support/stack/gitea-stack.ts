@@ -24,23 +24,26 @@ interface ShownPullRequest {
   readonly isMerged: boolean;
 }
 
-/** A stack on the real API server whose repository lies at a real Gitea, with its pull request there. */
+/** A stack on the real API server, whose repository and pull request are on a real Gitea. */
 export interface GiteaStack {
   readonly stack: TestStack;
   /** `owner/name` */
   readonly repository: string;
   /** The person who owns the repository. */
   readonly person: GiteaClient;
-  /** Its lines of the stack's config. */
+  /** The lines of the stack's configuration. */
   readonly config: readonly string[];
-  /** Writes the agent's token anew. */
+  /** Replaces the agent's token. */
   setToken(token: string): Promise<void>;
   commit(files: Readonly<Record<string, string>>): Promise<string>;
   /** The same stack with these lines of config, as after a restart of the agent. */
   reopen(lines: readonly string[]): Promise<GiteaStack>;
-  /** Passes until nothing moves, all that they hand to ledger and forge, and a pass that can tell of it. */
+  /**
+   * Syncs, waits for reports and pull requests to be published, and runs one more pass to update
+   * the status.
+   */
   pass(): Promise<StackStatus>;
-  /** All of them, the oldest first. */
+  /** All pull requests, oldest first. */
   pulls(): Promise<readonly ShownPullRequest[]>;
   /** Files of a pull request's diff, as `path +added -removed`. */
   diffOf(number: number): Promise<readonly string[]>;
@@ -48,7 +51,9 @@ export interface GiteaStack {
   read(path: string, branch: string): Promise<string>;
 }
 
-/** Opens the stack. `lines`: of its config, beside `reports`; `reports`: keys of that section beside `pullRequest`. */
+/**
+ * Opens the stack. `lines` are added to its configuration, and `reports` to the `reports` section.
+ */
 export async function openGiteaStack(
   forge: GiteaFixture,
   options: Omit<TestStackOptions, "source" | "config"> & {
@@ -56,7 +61,7 @@ export async function openGiteaStack(
     readonly reports?: JsonObject;
     /** `owner/name`; by default a new one. */
     readonly at?: string;
-    /** Where Git's requests go in place of Gitea's own address. */
+    /** A proxy for Git requests, in place of Gitea's own address. */
     readonly through?: string;
   } = {},
 ): Promise<GiteaStack> {
@@ -115,7 +120,7 @@ function viewStack(
   };
 }
 
-/** Waits until ledger and forge have all that there is to say now. */
+/** Waits until pending reports, pull requests and commit statuses are published. */
 export async function settle({ stack }: TestStack): Promise<void> {
   await stack.reports.settle();
   await stack.pullRequests.settle();

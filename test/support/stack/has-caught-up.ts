@@ -4,7 +4,7 @@ import type { ResourceWatch } from "../../../src/ports/cluster-port.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import type { TestStack } from "./test-stack.ts";
 
-/** What stories about restarts write, by kind. */
+/** The kinds that restart scenarios write. */
 const KINDS: ReadonlySet<string> = new Set([
   "ConfigMap",
   "DaemonSet",
@@ -14,8 +14,8 @@ const KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Whether the stack's watches show all Secrets, ConfigMaps and workloads as the server stores them now, also that one is gone. Only for
- * waiting: tests judge by what the server stores.
+ * Whether the stack's watches match the server for all Secrets, ConfigMaps and workloads, including
+ * deletions. Use it only to wait: assertions read from the server.
  */
 export async function hasCaughtUp({ stack }: TestStack): Promise<boolean> {
   const followings = stack.cache.watches.all.filter(({ selection }) => KINDS.has(selection.kind));

@@ -35,7 +35,7 @@ export class HookStack {
     this.agent = await openTestStack({ ...this.#options, like: this.agent });
   }
 
-  /** Syncs until nothing moves, checks the verdict, and returns the writes since the last call. */
+  /** Syncs, checks `inSync`, and returns the writes since the last call. */
   async sync({ inSync } = { inSync: true }): Promise<readonly string[]> {
     const status = await this.agent.sync();
     assert.equal(status.inSync, inSync, JSON.stringify(status));

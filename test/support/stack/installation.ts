@@ -31,7 +31,10 @@ const NOTHING = { desired: { manifests: [], graph: { edges: [] } }, leaving: [] 
 /** By the agent's namespace. */
 const installations = new Map<string, Installation>();
 
-/** A new ServiceAccount of the agent in that namespace. Each stack gets one, so that its requests stand apart in the audit log. */
+/**
+ * Creates a ServiceAccount for the agent. Each stack gets its own, which identifies its requests in
+ * the audit log.
+ */
 export async function createAgentAccount(namespace: string): Promise<TestUser> {
   if (!installations.has(namespace)) installations.set(namespace, new Installation(namespace));
   const name = `lockstep-${randomBytes(4).toString("hex")}`;

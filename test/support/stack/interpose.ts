@@ -1,7 +1,7 @@
 import type { ObjectRef } from "../../../src/core/model/object/object-id.ts";
 import type { ApplyRequest, ClusterPort } from "../../../src/ports/cluster-port.ts";
 
-/** What a test does just before the agent sends a request, or just after its apply. */
+/** Callbacks that run just before or after the agent's requests. */
 export interface Interposed {
   readonly beforeRead?: (ref: ObjectRef) => Promise<void>;
   readonly beforeCreate?: (ref: ObjectRef) => Promise<void>;
@@ -11,11 +11,11 @@ export interface Interposed {
   readonly beforePatch?: () => Promise<void>;
   readonly afterPatch?: () => Promise<void>;
   readonly beforeDelete?: () => Promise<void>;
-  /** Dry runs apart. */
+  /** Not called for dry runs. */
   readonly beforeApply?: (request: ApplyRequest) => Promise<void>;
 }
 
-/** The cluster port with something that happens between the agent's decision and its write. */
+/** Wraps the cluster port, so that a test can act between the agent's decision and its write. */
 export function interpose(cluster: ClusterPort, actions: Interposed): ClusterPort {
   return {
     findKind: async (kind) => cluster.findKind(kind),

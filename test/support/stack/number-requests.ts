@@ -1,20 +1,20 @@
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 
-/** What happens in place of one request: it sends it, or not, and answers as it wants. */
+/** Replaces one request. It may call `send`, and may throw. */
 type Interceptor = (send: () => Promise<unknown>) => Promise<unknown>;
 
-/** A cluster port whose requests are counted, with a deed at one of them. */
+/** Counts the requests of a cluster port, and intercepts one of them. */
 export interface NumberedRequests {
   readonly wrap: (cluster: ClusterPort) => ClusterPort;
-  /** The next request has number 0; at number `at` comes the deed, once. */
+  /** Restarts the count at 0, and intercepts request number `at` once. */
   arm(at: number, deed: Interceptor): void;
-  /** Whether the request came. */
+  /** Whether the intercepted request has been made. */
   hasCome(): boolean;
-  /** From here on nothing is sent any more, as of a process that was killed. */
+  /** Fails all further requests, as if the process had been killed. */
   cut(): void;
 }
 
-/** What a process that was killed would never hear. */
+/** Thrown to simulate that the process was killed. */
 export class Killed extends Error {
   override readonly name = "Killed";
 }
@@ -53,7 +53,7 @@ type Pass = <Answer>(send: () => Promise<Answer>) => Promise<Answer>;
 
 function numbered(cluster: ClusterPort, pass: Pass): ClusterPort {
   return {
-    // Mostly from memory.
+    // Not counted, because discovery is usually cached.
     findKind: async (kind) => cluster.findKind(kind),
     read: async (ref) => pass(async () => cluster.read(ref)),
     readMany: async (refs) => pass(async () => cluster.readMany(refs)),

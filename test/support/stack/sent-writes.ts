@@ -3,7 +3,7 @@ import { isJsonObject, listAt, textAt, textsAt } from "../../../src/core/model/o
 import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { AuditEntry } from "../cluster/audit-log.ts";
 
-/** The kinds that a drawn state may hold, by resource. */
+/** The kinds that a random state may contain, by resource name. */
 const KINDS: Readonly<Record<string, string>> = {
   configmaps: "ConfigMap",
   secrets: "Secret",
@@ -26,17 +26,17 @@ const KINDS: Readonly<Record<string, string>> = {
   validatingadmissionpolicybindings: "ValidatingAdmissionPolicyBinding",
 };
 
-/** A request of the agent that was to change an object of the stack. */
+/** A request by the agent to change one of the stack's objects. */
 export interface SentWrite {
-  /** The object, as the status names it. */
+  /** The object's id, as in the status. */
   readonly id: string;
   readonly verb: string;
   readonly entry: AuditEntry;
 }
 
 /**
- * The writes of the stack's objects among an agent's requests, in the order in which they were sent. What it writes in its
- * own namespace is none: the parent, the Lease, Events.
+ * The agent's writes to the stack's objects, in the order they were sent. Events and writes in the
+ * agent's own namespace are excluded.
  */
 export function sentWrites(
   entries: readonly AuditEntry[],
@@ -60,8 +60,8 @@ function idOf({ group, resource, namespace, name }: AuditEntry): string {
 }
 
 /**
- * Which of a plan's words a request is: an apply is forced, and one that names no uid makes the object; without force, a
- * patch is a transfer. All else is named as the server names it, and no plan has such a word.
+ * Names a request as a plan does. A forced patch is an `apply`, or a `create` if it has no uid. An
+ * unforced patch is a `transfer`. Other requests keep the server's verb.
  */
 function verbOf({ verb, uri, body }: AuditEntry): string {
   if (verb !== "patch") return verb;

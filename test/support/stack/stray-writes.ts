@@ -5,8 +5,8 @@ import type { TestStack } from "./test-stack.ts";
 const READS: ReadonlySet<string> = new Set(["get", "list", "watch"]);
 
 /**
- * The agent's requests since the mark that would write a Secret or ConfigMap that is none of its business, dry runs, too. Its business
- * are those of Git, its stack's parent, and the digest keys, which it creates and never changes.
+ * The agent's writes and dry runs since the mark to Secrets and ConfigMaps that it must not touch.
+ * It may write those in Git and its state ConfigMap, and may create the digest keys.
  *
  * @param ofGit Such as `secrets/db`.
  */
@@ -32,7 +32,7 @@ function isSource(resource: string): boolean {
   return resource === "secrets" || resource === "configmaps";
 }
 
-/** What a clean object of Git would hold, under a name that the server makes up: nothing that exists is meant. */
+/** A dry-run create with a generated name, which cannot affect an existing object. */
 function isProbe({ body, isDryRun, verb }: AuditEntry): boolean {
   const name = textAt(body, "metadata", "generateName");
   return isDryRun && verb === "create" && name === "lockstep-probe-";

@@ -25,12 +25,15 @@ import { realClock } from "../time/real-clock.ts";
 import { connectStack, type WrittenSource } from "./connect-stack.ts";
 import { createAgentAccount, installationOf } from "./installation.ts";
 
-/** Registers what is to be done when the test has ended. A concurrent test has to bring that of its own context. */
+/**
+ * Registers a cleanup for the end of the test. A concurrent test must pass its own context's
+ * `onTestFinished`.
+ */
 export type WhenDone = (end: () => Promise<void>) => void;
 
 export interface TestStackOptions {
   readonly whenDone?: WhenDone;
-  /** Of a stack opened before: the same cluster objects and repository, as after a restart of the agent. */
+  /** Reuses the objects and repository of an earlier stack, as after a restart of the agent. */
   readonly like?: TestStack;
   /** A user with roles that the test wrote, in place of the generated ServiceAccount. */
   readonly user?: TestUser;
@@ -42,25 +45,25 @@ export interface TestStackOptions {
   /** Keys of the stack's `source` in place of the repository's folder: `{ url, caFile, tokenFile, username }`. */
   readonly source?: WrittenSource;
   readonly clock?: ClockPort;
-  /** Lines of the stack's config, each indented by nothing: `mode: observe`. */
+  /** Unindented lines of the stack's configuration, such as `mode: observe`. */
   readonly config?: readonly string[];
   /** Earlier names of the agent's field manager. */
   readonly renamedFrom?: readonly string[];
   readonly name?: string;
-  /** What the reports call the cluster; by default `test`. */
+  /** The cluster's name in reports. Defaults to `test`. */
   readonly clusterName?: string;
-  /** Of the agent: two stacks of one agent share it. */
+  /** Two stacks of one agent share this namespace. */
   readonly agentNamespace?: string;
   /**
-   * The stacks of the same agent, by name, each with its repository (by default that of this stack): they know of each other. `open`:
-   * those that this process has opened; each enters itself.
+   * The names of the agent's stacks, and their repositories, which default to this stack's. Each
+   * opened stack registers itself in `open`.
    */
   readonly family?: {
     readonly names: readonly string[];
     readonly repositories?: ReadonlyMap<string, string>;
     readonly open: StackRegistry;
   };
-  /** Stands between the agent and the cluster, to let something happen at an exact moment. */
+  /** Wraps the cluster port, so that a test can act at an exact moment. */
   readonly wrapCluster?: (cluster: ClusterPort) => ClusterPort;
 }
 
@@ -80,12 +83,12 @@ export interface TestStack {
   /** Every line that was logged, as JSON. */
   readonly logged: readonly string[];
   commit(files: Files, message?: string): Promise<string>;
-  /** Asks the repository, then exactly one pass. */
+  /** Fetches the repository, then runs exactly one pass. */
   pass(): Promise<StackStatus>;
   preview(): Promise<StackStatus>;
-  /** Passes until nothing moves any more by itself. */
+  /** Runs passes until the stack has settled. */
   sync(timeoutMs?: number): Promise<StackStatus>;
-  /** The agent's loop in the background, until `stop`. */
+  /** Runs the agent's loop in the background, until `stop`. */
   start(): void;
   stop(): Promise<void>;
   /** The present status of one object. */
@@ -144,7 +147,7 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     },
     preview: async () => previewStack(stack),
     async sync(timeoutMs = 30_000) {
-      // Like a sync in a process of its own: no pass at the tip of an earlier one.
+      // Fetches first, as a new process would, so that no pass uses an earlier tip.
       await stack.source.fetch();
       const status = await syncStack(stack, {
         signal: new AbortController().signal,
@@ -181,7 +184,10 @@ type Location = Pick<
   "name" | "namespace" | "agentNamespace" | "repository" | "source" | "user"
 >;
 
-/** What is told stays as told; of a stack opened before all but the user is the same; the rest is new. */
+/**
+ * Takes each value from `like` or the options, and creates the missing ones. An explicit user
+ * overrides that of `like`.
+ */
 async function chooseLocation(options: TestStackOptions, folder: string): Promise<Location> {
   const { like, asAdminBecause } = options;
   const user = asAdminBecause === undefined ? options.user : await takeUser();

@@ -5,8 +5,8 @@ import { eventually } from "../runner/eventually.ts";
 import type { TestStack } from "./test-stack.ts";
 
 /**
- * Waits until the stack's watch has brought an object as the server stores it now, so that the next `pass()` decides on
- * it. Only for waiting: tests judge by what the server stores.
+ * Waits until the stack's watch has the objects' current versions, so that the next `pass()` uses
+ * them. Use it only to wait: assertions read from the server.
  */
 export async function untilSeen(stack: TestStack, ...targets: readonly Target[]): Promise<void> {
   for (const target of targets) {

@@ -13,7 +13,7 @@ import type { DrawnAct, FuzzCase, Start } from "./draw-case.ts";
 import type { FuzzKind } from "./kinds.ts";
 import { mergeParts } from "./merge-parts.ts";
 
-/** Whose fields stay: the config of the stacks says so. */
+/** The manager that the stacks' configuration allows. */
 export const ALLOWED = "tuner";
 export const EARLIER_NAME = "oldstep";
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
@@ -22,7 +22,7 @@ export function targetIn(namespace: string, { kind, name }: FuzzCase): Target {
   return { apiVersion: kind.apiVersion, kind: kind.kind, namespace, name };
 }
 
-/** Makes the object as its story says that it was before us. */
+/** Creates the object as it was before the first sync. */
 export async function createInitialObject(fuzzCase: FuzzCase, namespace: string): Promise<void> {
   const { theirs } = fuzzCase;
   const body = mergeParts(theirs, { metadata: { namespace } });
@@ -52,7 +52,7 @@ const STARTS: Readonly<Record<Start, (body: JsonObject, fuzzCase: FuzzCase) => P
       ),
   };
 
-/** Does what other people do to a live object. What the server refuses was not done. */
+/** Performs a foreign write on a live object. A rejected write is skipped. */
 export async function runAct(
   drawn: DrawnAct,
   fuzzCase: FuzzCase,
@@ -155,7 +155,7 @@ async function updateAs(as: string, target: Target, fields: JsonObject): Promise
   await admin().update(mergeParts(live, fields), { as });
 }
 
-/** Other values of the same shape; what names an item stays. */
+/** Changes the values, but keeps the shape and the merge keys. */
 function changed(fields: JsonObject): JsonObject {
   return Object.fromEntries(
     Object.entries(fields).map(([name, value]): [string, Json] => [
@@ -175,11 +175,11 @@ function changedValue(name: string, value: Json): Json {
   return name === "value" || name === "a" ? "changed" : value;
 }
 
-/** An entry like ours beside it, as of somebody who updated all of it. */
+/** Adds a copy of Lockstep's entry, as an Update by another manager. */
 async function copyOurs(target: Target, { manager }: { readonly manager: string }): Promise<void> {
   const live = await admin().get(target);
   const own = entryOf(live, "lockstep Apply");
-  // What an entry of that name owned would be nobody's.
+  // Replacing an existing entry would leave its fields without an owner.
   if (own === undefined || entryOf(live, `${manager} Update`) !== undefined) return;
   const copy = { ...own, manager, operation: "Update" };
   await writeEntries(target, live, [...listAt(live, "metadata", "managedFields"), copy]);

@@ -13,14 +13,14 @@ import { findMissingFields, valueIn } from "./merge-parts.ts";
 
 /** One object as the server stores it. */
 export interface CheckedObjects {
-  /** When Git dropped its parts. */
+  /** The object just before Git dropped its parts. */
   readonly before: JsonObject;
   readonly after: JsonObject;
-  /** What a create of Git's last word gives where there is nothing yet. */
+  /** The result of creating the last commit's manifest from scratch. */
   readonly clean: JsonObject;
 }
 
-/** What is wrong with an object after the passes that followed the last commit. Reads only what the server says. */
+/** The errors in an object after the last commit was reconciled. It uses only the server's data. */
 export function checkCase(fuzzCase: FuzzCase, objects: CheckedObjects): readonly string[] {
   const { before, after } = objects;
   return [
@@ -31,7 +31,7 @@ export function checkCase(fuzzCase: FuzzCase, objects: CheckedObjects): readonly
   ];
 }
 
-/** What Git wants is there. */
+/** Finds fields in Git that are missing from the object. */
 function findMissing({ last }: FuzzCase, after: JsonObject): readonly string[] {
   return findMissingFields(last, after).map(
     ({ location: place, value }) =>
@@ -39,7 +39,7 @@ function findMissing({ last }: FuzzCase, after: JsonObject): readonly string[] {
   );
 }
 
-/** What Git dropped, at first or in the end, is gone, or is what somebody owns who may. */
+/** Finds fields that Git dropped but that remain, unless an allowed manager owns them. */
 export function findRemains(fuzzCase: FuzzCase, objects: CheckedObjects): readonly string[] {
   const { before, after, clean } = objects;
   const { kind, last } = fuzzCase;
@@ -64,7 +64,7 @@ function remains(
   return [`${part.owned}: ${place.join(" ")} = ${JSON.stringify(there)} remains`];
 }
 
-/** Anything of the value is still there; a map that others put something into may stay, but not an empty one. */
+/** Whether any of the value remains. A map may stay for another manager's keys, but not empty. */
 function holdsValue(there: Json, value: Json): boolean {
   if (isJsonObject(there) && isJsonObject(value)) {
     const isBare = Object.keys(there).length === 0;
@@ -79,7 +79,10 @@ function holdsValue(there: Json, value: Json): boolean {
   return isJsonEqual(there, value);
 }
 
-/** What people added is gone; but what the server has merged into one bucket of old managers is not told apart. */
+/**
+ * Finds foreign additions that remain, except those that the server has merged into
+ * `ancient-changes`.
+ */
 function findAdditions(before: JsonObject, after: JsonObject): readonly string[] {
   const merged = [before, after].flatMap((object) => ownedPaths(object, "ancient-changes Update"));
   return addedPlaces(withoutBookkeeping(after), [])
@@ -93,7 +96,7 @@ function findAdditions(before: JsonObject, after: JsonObject): readonly string[]
     .map((place) => `what somebody added at ${place.join(" ")} remains`);
 }
 
-/** One of the labels of many managers whose owner the server forgot when it merged the oldest of them: nobody's by now. */
+/** Whether a label lost its owner when the server merged the oldest managers. */
 function isForgotten(path: string, object: JsonObject): boolean {
   return path.includes("labels.many-") && ownersOf(object, path).length === 0;
 }
@@ -110,14 +113,14 @@ function addedPlaces(value: Json, place: readonly string[]): readonly (readonly 
   return typeof value === "string" && /^zz/i.test(value) ? [[...place, value]] : [];
 }
 
-/** Of metadata only what people write. */
+/** Keeps only the labels and annotations of the metadata. */
 function withoutBookkeeping(object: JsonObject): JsonObject {
   const metadata = isJsonObject(object["metadata"]) ? object["metadata"] : {};
   const { labels = {}, annotations = {} } = metadata;
   return { ...object, metadata: { labels, annotations } };
 }
 
-/** What others have a right to, and what is never touched. */
+/** Finds changes to allowed managers' entries and to never-touched fields. */
 function findLost(before: JsonObject, after: JsonObject): readonly string[] {
   const kept = entriesOf(before).filter(
     (name) => name.startsWith(`${ALLOWED} `) || name === "operator Update status",

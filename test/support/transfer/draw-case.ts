@@ -3,7 +3,7 @@ import { type Random, seededRandom } from "../../property/simulation/random.ts";
 import { FUZZ_KINDS, type FuzzKind, type Part } from "./kinds.ts";
 import { mergeParts } from "./merge-parts.ts";
 
-/** How an object comes to be before our first sync. */
+/** How an object is created before the first sync. */
 const STARTS = [
   "none",
   "none",
@@ -19,7 +19,7 @@ const STARTS = [
 ] as const;
 export type Start = (typeof STARTS)[number];
 
-/** What other people do to an object that we have. */
+/** What other managers do to a managed object. */
 const ACTS = [
   "co-own a part",
   "co-own a part",
@@ -46,10 +46,10 @@ const ACTS = [
 ] as const;
 type Act = (typeof ACTS)[number];
 
-/** Names that people's clients write under. */
+/** Field manager names of interactive clients. */
 const PEOPLE = ["kubectl-edit", "k9s", "Mozilla", "aaa", "zzz", "kubectl-patch"] as const;
 
-/** One act with all that chance has a say in. */
+/** An act with its random parameters. */
 export interface DrawnAct {
   readonly act: Act;
   readonly by: string;
@@ -57,13 +57,13 @@ export interface DrawnAct {
   readonly addition: JsonObject;
 }
 
-/** One object's story, from its seed alone. */
+/** One object's history, determined by its seed. */
 export interface FuzzCase {
   readonly seed: number;
   readonly kind: FuzzKind;
   readonly name: string;
   readonly start: Start;
-  /** What people made at first, what Git has at first, what it has in the end. */
+  /** The object as it was created by hand, in the first commit, and in the last commit. */
   readonly theirs: JsonObject;
   readonly first: JsonObject;
   readonly last: JsonObject;

@@ -1,10 +1,13 @@
 import { suiteSize } from "../runner/soak.ts";
 
-/** Several objects share one stack, and stacks are played side by side. */
+/** Objects share a stack in groups, and the groups run concurrently. */
 const SEEDS = suiteSize({ sample: 20, soak: 320 });
 export const GROUP = 40;
 
-/** The seeds to play, in groups; with `TRANSFER_SEED=17` only that one, with `TRANSFER_SEEDS=400-799` those. */
+/**
+ * The seeds to run, in groups. `TRANSFER_SEED=17` or `TRANSFER_SEEDS=400-799` overrides the
+ * default.
+ */
 export function groupSeeds(): readonly (readonly number[])[] {
   const { from, to } = seedRange();
   const seeds = Array.from({ length: to - from + 1 }, (_, index) => from + index);

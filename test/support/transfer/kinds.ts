@@ -1,9 +1,9 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 
-/** Something that Git may set and later drop. Its values are never what the server fills in by itself. */
+/** Fields that Git may set and later drop. Their values differ from the server's defaults. */
 export interface Part {
   readonly fields: JsonObject;
-  /** The path of it in `ownedPaths` by which its owner is known. */
+  /** The path in `ownedPaths` that identifies the part's owner. */
   readonly owned: string;
 }
 
@@ -11,16 +11,16 @@ export interface Part {
 export interface FuzzKind {
   readonly apiVersion: string;
   readonly kind: string;
-  /** Another version of the same kind, at which other people write. */
+  /** Another API version of the kind, which other managers write. */
   readonly otherVersion?: string;
-  /** What every object of it holds and keeps. */
+  /** The fields that every object of the kind keeps. */
   readonly base: JsonObject;
   readonly parts: readonly Part[];
-  /** What other people add; each holds `zz` in a name or value. */
+  /** Foreign additions. Each has `zz` in a name or value. */
   readonly additions: readonly JsonObject[];
-  /** What a manager with a right to it adds; holds `tuned`. */
+  /** An allowed manager's addition, which contains `tuned`. */
   readonly tuned: JsonObject;
-  /** What the status subresource is given. */
+  /** The value written to the status subresource. */
   readonly status?: JsonObject;
 }
 
@@ -51,7 +51,7 @@ const WEB = `${POD}.containers[{"name":"web"}]`;
 const DEPLOYMENT: FuzzKind = {
   apiVersion: "apps/v1",
   kind: "Deployment",
-  // Paused: no pods.
+  // Paused, so that it creates no pods.
   base: {
     spec: {
       paused: true,
@@ -212,7 +212,7 @@ const AUTOSCALER: FuzzKind = {
   tuned: TUNED,
 };
 
-/** Every kind, in the order in which seeds take turns with them. */
+/** Seeds cycle through the kinds in this order. */
 export const FUZZ_KINDS: readonly [FuzzKind, ...FuzzKind[]] = [
   DEPLOYMENT,
   CONFIG_MAP,

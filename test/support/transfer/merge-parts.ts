@@ -6,10 +6,10 @@ import {
   type JsonObject,
 } from "../../../src/core/model/object/json.ts";
 
-/** The fields by which the items of lists are told apart, of the kinds in use here. */
+/** The merge keys of the lists in these kinds. */
 const ITEM_NAMES = ["name", "mountPath", "containerPort", "port"];
 
-/** Both bodies in one: maps key by key, lists item by item, all else of the second. */
+/** Merges maps by key and lists by item. For other values, the second body wins. */
 export function mergeParts(first: JsonObject, second: JsonObject): JsonObject {
   const merged = Object.entries(second).map(([name, value]): [string, Json] => [
     name,
@@ -18,7 +18,7 @@ export function mergeParts(first: JsonObject, second: JsonObject): JsonObject {
   return { ...first, ...Object.fromEntries(merged) };
 }
 
-/** What names an item in its list. */
+/** The merge key and value that identify a list item. */
 function itemName(item: Json): string {
   if (!isJsonObject(item)) return JSON.stringify(item);
   const name = ITEM_NAMES.find((each) => Object.hasOwn(item, each));
@@ -38,12 +38,12 @@ function mergeValues(first: Json | undefined, second: Json): Json {
 
 /** Something that is in the first body and not in the second. */
 export interface MissingField {
-  /** Where, from the object's root: names of fields and of items. */
+  /** The path from the object's root, as names of fields and items. */
   readonly location: readonly string[];
   readonly value: Json;
 }
 
-/** The highest places of the first body that the second lacks, and its values that are others there. */
+/** The topmost paths of the first body that are missing or different in the second. */
 export function findMissingFields(
   first: Json,
   second: Json | undefined,
@@ -65,7 +65,7 @@ export function findMissingFields(
   return isJsonEqual(first, second) ? [] : [{ location: place, value: first }];
 }
 
-/** What stands at a place of a body. */
+/** The value at a path. */
 export function valueIn(body: Json, place: readonly string[]): Json | undefined {
   let here: Json | undefined = body;
   for (const name of place) {

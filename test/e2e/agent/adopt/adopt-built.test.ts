@@ -28,7 +28,10 @@ const TOOLS = {
   },
 };
 
-/** A kubectl command in which `#` is a number, and the reason where a tool has no edit. Each changes one field. */
+/**
+ * A kubectl command that changes one field, with `#` for a number, and each tool's reason if it
+ * cannot adopt the change.
+ */
 type Edit = readonly [command: string, reasons?: Partial<Record<keyof typeof TOOLS, string>>];
 
 const CHANGES: readonly Edit[] = [
@@ -118,7 +121,7 @@ async function expectLive(
 
 describeReal("seeded live edits of overlays and charts", () => {
   test.each(SEEDS)(
-    "seed %i: each edit is adopted to zero drift, or has its reason",
+    "seed %i: each edit is adopted or reported with a reason",
     { timeout: 180_000 },
     async (seed) => {
       const tool = seed % 2 === 0 ? "kustomize" : "helm";

@@ -32,7 +32,7 @@ import { type MovableClock, movableClock } from "../../../support/time/movable-c
 
 const EVERY_MS = 1_000;
 const BATCHES = suiteSize({ sample: 1, soak: 5 });
-/** A pull request offers a hundred at most. */
+/** A pull request proposes at most 100 changes. */
 const EDITS = suiteSize({ sample: 20, soak: 60 });
 const ENFORCED = suiteSize({ sample: 20, soak: 40 });
 
@@ -41,10 +41,10 @@ interface Fixture extends GiteaStack {
   readonly clone: GiteaClone;
 }
 
-describeReal("many live edits that are merged into Git, at a real Gitea", () => {
+describeReal("Adopting many live edits through Gitea", () => {
   const gitea = useGitea();
 
-  /** Git's objects made, and then the agent in this mode. */
+  /** Creates the objects, then continues with an agent in this mode. */
   async function open(mode: string): Promise<Fixture> {
     const clock = movableClock();
     const enforced = await openGiteaStack(gitea(), { clock });
@@ -56,7 +56,7 @@ describeReal("many live edits that are merged into Git, at a real Gitea", () => 
     return { ...opened, clock, clone };
   }
 
-  test(`B6: under observe ${BATCHES * EDITS} random edits of many styles are merged from pull requests: zero drift, and no write`, {
+  test(`under observe, merging ${BATCHES * EDITS} random edits leaves no drift and causes no write`, {
     timeout: 180_000,
   }, async () => {
     const fixture = await open("observe");
@@ -75,7 +75,7 @@ describeReal("many live edits that are merged into Git, at a real Gitea", () => 
     expect(commentsOf(await filesOf(fixture))).toEqual(commentsOf(styledFiles()));
   });
 
-  test("B6: under enforce random edits that were reverted are merged: each object is written once, with the adopted values", {
+  test("under enforce, merging reverted edits writes each object once with the adopted values", {
     timeout: 120_000,
   }, async () => {
     const fixture = await open("enforce");
@@ -103,7 +103,7 @@ async function adopt(fixture: Fixture, edits: readonly MadeEdit[]): Promise<Stac
   return merge(fixture);
 }
 
-/** Somebody with kubectl edits, and a pull request offers all of it. */
+/** Makes the edits as kubectl, and waits until a pull request proposes them. */
 async function offer(fixture: Fixture, edits: readonly MadeEdit[]): Promise<void> {
   const { stack, clock } = fixture;
   const byObject = groupBy(edits, ({ target }) => `${target.kind} ${target.name}`);
@@ -118,7 +118,7 @@ async function offer(fixture: Fixture, edits: readonly MadeEdit[]): Promise<void
       targets.push(first.target);
     }),
   );
-  // A pass cannot judge a Deployment while its controller keeps writing it.
+  // A pass cannot compute a Deployment's drift while its controller keeps writing it.
   await eventually(
     "the controllers are at rest",
     async () => {
@@ -155,7 +155,10 @@ async function filesOf({ clone }: Fixture): Promise<Readonly<Record<string, stri
   return Object.fromEntries(texts);
 }
 
-/** What Git says, read by another reader than the product's, is in the cluster; and a ConfigMap has nothing else. */
+/**
+ * Checks that the cluster matches Git, using an independent YAML parser. ConfigMaps must have no
+ * extra keys.
+ */
 async function expectGitIsLive(fixture: Fixture): Promise<void> {
   const texts = Object.values(await filesOf(fixture));
   const manifests = texts
@@ -172,7 +175,7 @@ async function expectGitIsLive(fixture: Fixture): Promise<void> {
   }
 }
 
-/** Without what a read gives in another form: the version, and the order of ports. */
+/** Removes differences in API version and port order. */
 function normalize(read: JsonObject): JsonObject {
   const object = { ...read, apiVersion: "" };
   const ports = listAt(object, "spec", "ports");
@@ -181,7 +184,7 @@ function normalize(read: JsonObject): JsonObject {
   return { ...object, spec: { ...objectAt(object, "spec"), ports: sorted } };
 }
 
-/** Comments of each file, in their order; those of values that went with their key apart. */
+/** The comments that must survive adoption, in order. */
 function commentsOf(files: Readonly<Record<string, string>>): readonly string[] {
   return Object.values(files).flatMap(
     (text) =>

@@ -62,7 +62,7 @@ spec:
       name: http # the port
 `;
 
-/** What people do with kubectl; `n` makes each one's value its own. */
+/** kubectl edits. `n` makes each value unique. */
 const ACTS: readonly ((n: number) => readonly string[])[] = [
   (n) => ["set", "image", "deployment/web", `web=web:1.0.${n}`],
   (n) => ["scale", "deployment/web", `--replicas=${2 + (n % 3)}`],
@@ -85,7 +85,7 @@ function argsPatch(n: number): string {
   return JSON.stringify([{ op: "replace", path, value: ["serve", `--port=${8000 + n}`, "-v"] }]);
 }
 
-/** The same ones at each run, in another order than they are written. */
+/** Picks edits deterministically, in a shuffled order. */
 function actOf(seed: number): readonly string[] {
   const act = ACTS[(seed * 5) % ACTS.length];
   return act?.(seed) ?? [];
@@ -96,7 +96,7 @@ async function edit(stack: TestStack, args: readonly string[]): Promise<void> {
   expect([code, stderr, args]).toEqual([0, expect.any(String), args]);
 }
 
-/** The adopt edit of all that differs, as a commit; and the paths that Git says now. */
+/** Adopts all drift and commits it. Returns the new text and the adopted paths. */
 async function adopt(stack: TestStack, text: string): Promise<Adopted> {
   const { drifts, manifests } = await findAdoptableDrifts(stack.stack);
   const plan = planAdoption({ manifests, files: new Map([[FILE, text]]), drifts });
@@ -119,7 +119,7 @@ function targets({ namespace }: TestStack): readonly Target[] {
   ];
 }
 
-/** What the objects say, without what the server counts. */
+/** The objects' specs and data. */
 async function values(stack: TestStack): Promise<readonly unknown[]> {
   const objects = await Promise.all(targets(stack).map(async (target) => admin().get(target)));
   return objects.map(({ spec, data }) => ({ spec, data }));
@@ -129,7 +129,7 @@ function differing({ drift }: StackStatus): readonly string[] {
   return drift.map((each) => `${each.class} ${each.path} ${each.action}`);
 }
 
-/** Edits that a person makes while nothing of the stack is written, and the commit that keeps them. */
+/** Makes edits under `observe`, and commits their adoption. */
 async function editAndAdopt(
   stack: TestStack,
   text: string,
@@ -138,7 +138,7 @@ async function editAndAdopt(
   const observer = await openTestStack({ like: stack, config: ["mode: observe"] });
   await observer.pass();
   for (const act of acts) await edit(observer, act);
-  // While the controller writes the object in haste, a look may not come to a judgement of it.
+  // A pass cannot compute drift while the Deployment controller keeps writing.
   await edit(observer, ["rollout", "status", "deployment/web", "--timeout=60s"]);
   await untilSeen(observer, ...targets(stack));
   const adopted = await adopt(observer, text);
@@ -164,7 +164,7 @@ async function applyOnce(stack: TestStack): Promise<void> {
 }
 
 describeReal("Adopt", () => {
-  test("B6: random edits with kubectl under observe become text of Git: no drift is left, and enforce writes the adopted values once", {
+  test("kubectl edits are adopted without remaining drift, and enforce applies each object at most once", {
     timeout: 240_000,
   }, async () => {
     const stack = await openTestStack();

@@ -15,11 +15,11 @@ metadata: { name: colours }
 data: { sky: blue }
 `;
 
-/** `reports.every`: no timer rings meanwhile, and who was restarted says nothing any more. */
+/** `reports.every` is long enough that no timer fires, so a replaced agent publishes nothing. */
 const EVERY = "5m";
 const LATER_MS = 300_000;
 
-describeReal("what people do to a pull request at a real Gitea", () => {
+describeReal("Manual changes to a Gitea pull request", () => {
   const gitea = useGitea();
 
   async function open(): Promise<GiteaStack & { readonly clock: MovableClock }> {
@@ -31,7 +31,7 @@ describeReal("what people do to a pull request at a real Gitea", () => {
     return { ...opened, clock };
   }
 
-  test("B6: pointed at another branch, it is left there, and no second one is opened beside it", async () => {
+  test("a retargeted pull request is left alone, and no second one is opened", async () => {
     const opened = await open();
     const { person, repository, clock } = opened;
     await person.commitFiles(repository, { branch: "release", files: { "r.txt": "1" } });
@@ -54,7 +54,7 @@ describeReal("what people do to a pull request at a real Gitea", () => {
     expect(await opened.read(FILE, branchOf(opened))).toBe(TEXT.replace("blue", "red"));
   });
 
-  test("its text leads to the whole report on its branch, and stays the same", async () => {
+  test("the description links to the full report and stays stable", async () => {
     const opened = await open();
     await edit(opened, "grey");
     const body = await bodyOf(opened);
@@ -68,7 +68,7 @@ describeReal("what people do to a pull request at a real Gitea", () => {
     expect(await bodyOf(opened)).toBe(body);
   });
 
-  test("B6: reports.author changes while it is open, and it is still the agent's own", async () => {
+  test("the agent still owns its pull request after reports.author changes", async () => {
     const opened = await open();
     const { repository, clock, stack } = opened;
     await edit(opened, "grey");
@@ -95,7 +95,7 @@ function branchOf({ stack }: GiteaStack): string {
   return `lockstep/test/${stack.name}-adopt`;
 }
 
-/** A person's edit with kubectl, which the agent takes back and offers. */
+/** Makes a kubectl edit, which the agent reverts and proposes. */
 async function edit(opened: GiteaStack, sky: string): Promise<void> {
   const { stack } = opened;
   const patch = ["--type=merge", `--patch=${JSON.stringify({ data: { sky } })}`];

@@ -13,7 +13,7 @@ import { movableClock } from "../../../support/time/movable-clock.ts";
 
 const FILE = "shop/colours.yaml";
 const COLOURS = settings("colours", { sky: "blue" });
-/** As a person writes it. */
+/** Handwritten YAML, with comments and mixed styles. */
 const TEXT = `# What the shop looks like.
 apiVersion: v1
 kind: ConfigMap
@@ -25,7 +25,7 @@ data:
 const EVERY_MS = 300_000;
 const DAY_MS = 86_400_000;
 
-describeReal("the pull request of a stack, at a real Gitea", () => {
+describeReal("A stack's pull request on Gitea", () => {
   const gitea = useGitea();
 
   async function open(options: Parameters<typeof openGiteaStack>[1] = {}): Promise<GiteaStack> {
@@ -36,7 +36,7 @@ describeReal("the pull request of a stack, at a real Gitea", () => {
     return opened;
   }
 
-  test("B6: under observe a person's edit opens one pull request, and its merge ends in zero drift without a write", async () => {
+  test("under observe, an edit opens one pull request, whose merge ends the drift without a write", async () => {
     const opened = await (await open()).reopen(["mode: observe"]);
     const { stack, person, repository } = opened;
     await opened.pass();
@@ -71,7 +71,7 @@ describeReal("the pull request of a stack, at a real Gitea", () => {
     expect(await opened.read(FILE, branch)).toBe(TEXT.replace("sky: blue #", "sky: red #"));
   });
 
-  test("B6: under enforce a reverted edit is offered, and its merge makes one write of the adopted value", async () => {
+  test("under enforce, a reverted edit is proposed, and its merge writes the value once", async () => {
     const opened = await open();
     const { stack, person, repository } = opened;
 
@@ -90,7 +90,7 @@ describeReal("the pull request of a stack, at a real Gitea", () => {
     expect(await opened.pulls()).toHaveLength(1);
   });
 
-  test("closed by a person: the same drift does not open it again, after a restart of the agent neither; another value does", async () => {
+  test("a closed pull request is not reopened for the same drift, but a new value opens another", async () => {
     const clock = movableClock();
     const opened = await open({ clock });
     await edit(opened, { sky: "grey" });
@@ -107,7 +107,7 @@ describeReal("the pull request of a stack, at a real Gitea", () => {
     expect(pulls.map(({ number, state }) => `${number} ${state}`)).toEqual(["1 closed", "2 open"]);
   });
 
-  test("what was reverted is offered for a week, and then closed with a note", async () => {
+  test("a reverted edit is proposed for a week, and then closed with a comment", async () => {
     const clock = movableClock();
     const opened = await open({ clock });
     await edit(opened, { sky: "grey" });
@@ -121,7 +121,7 @@ describeReal("the pull request of a stack, at a real Gitea", () => {
     expect((await opened.pass()).pullRequest).toBeUndefined();
   });
 
-  test("a controller's value that is reverted is offered to nobody", async () => {
+  test("a controller's reverted value is not proposed", async () => {
     const opened = await open();
     const target = targetIn(opened.stack.namespace, COLOURS);
     await admin().patch(target, { merge: { data: { sky: "grey" } } }, { as: "some-operator" });
@@ -131,7 +131,7 @@ describeReal("the pull request of a stack, at a real Gitea", () => {
     expect(await opened.pulls()).toEqual([]);
   });
 
-  test("the commit status says how far the commit came", async () => {
+  test("the commit status reports success or failure", async () => {
     const opened = await open();
     const context = `lockstep/test/${opened.stack.name}`;
     const first = opened.stack.stack.source.tip;
@@ -146,7 +146,7 @@ describeReal("the pull request of a stack, at a real Gitea", () => {
   });
 });
 
-/** A person's edit with kubectl, a pass that finds it, and what it hands to the forge. */
+/** Makes a kubectl edit, then syncs and publishes. */
 async function edit(opened: GiteaStack, data: JsonObject): Promise<void> {
   const { stack } = opened;
   const patch = ["--type=merge", `--patch=${JSON.stringify({ data })}`];

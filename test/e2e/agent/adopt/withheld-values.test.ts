@@ -12,7 +12,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 const NOTES = settings("notes", { motd: "frozen" });
 
-describeReal("what reports and pull requests withhold, at a real Gitea", () => {
+describeReal("Values withheld from reports and pull requests", () => {
   const gitea = useGitea();
 
   /** The pull request, every commit that Lockstep pushed, and the state ConfigMap. */

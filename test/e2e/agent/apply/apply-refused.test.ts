@@ -31,7 +31,7 @@ const TWICE: JsonObject = deployment("web", {
 });
 
 describeReal("Refused manifests", () => {
-  test("A6: an environment variable written twice is a problem with its place, and nothing of the commit is applied", async () => {
+  test("a duplicate environment variable is reported with its location, and the commit is not applied", async () => {
     const stack = await openTestStack();
     const good = await stack.commit(manifestFiles(settings("a", { mode: "fast" })));
     await stack.sync();
@@ -66,43 +66,40 @@ describeReal("Refused manifests", () => {
       },
       says: "at .data.key",
     },
-  ])(
-    "A6: $what is reported with its path before anything of its tier is written",
-    async ({ bad, says }) => {
-      const stack = await openTestStack();
-      const { namespace, user } = stack;
-      const next = marked(settings("next", { a: "1" }), {
-        annotations: { "lockstep.dev/after": idIn("", bad) },
-      });
-      const mark = await auditMark();
-      await stack.commit(manifestFiles(bad, settings("beside", { a: "1" }), next));
-      const status = await stack.sync();
-      expect(status.refusals.map(({ id, code, message }) => `${id} ${code} ${message}`)).toEqual([
-        expect.stringContaining(`${idIn(namespace, bad)} invalid`),
-      ]);
-      expect(status.refusals[0]?.message).toContain(says);
-      expect(JSON.stringify([status, stack.logged])).not.toContain("987654321");
-      const blockers = stack.object(idIn(namespace, next))?.blockers ?? [];
-      expect(blockers.map(({ to, reason }) => `${to} ${reason}`)).toEqual([
-        `${idIn(namespace, bad)} Refused`,
-      ]);
-      const sent = (await auditSince(mark, { user: user.name, namespace }))
-        .filter(({ verb }) => verb === "patch")
-        .map(briefEntry);
-      const refusedAt = sent.findIndex((each) => /web dry-run (?:400|422|500)/.test(each));
-      const writtenAt = sent.findIndex((each) => !each.includes("dry-run"));
-      expect(refusedAt).toBeGreaterThanOrEqual(0);
-      expect(sent[writtenAt]).toBe("patch configmaps/beside 201");
-      expect(refusedAt).toBeLessThan(writtenAt);
-      expect(await admin().find(targetIn(namespace, next))).toBeUndefined();
-    },
-  );
+  ])("$what is reported with its path before its tier is written", async ({ bad, says }) => {
+    const stack = await openTestStack();
+    const { namespace, user } = stack;
+    const next = marked(settings("next", { a: "1" }), {
+      annotations: { "lockstep.dev/after": idIn("", bad) },
+    });
+    const mark = await auditMark();
+    await stack.commit(manifestFiles(bad, settings("beside", { a: "1" }), next));
+    const status = await stack.sync();
+    expect(status.refusals.map(({ id, code, message }) => `${id} ${code} ${message}`)).toEqual([
+      expect.stringContaining(`${idIn(namespace, bad)} invalid`),
+    ]);
+    expect(status.refusals[0]?.message).toContain(says);
+    expect(JSON.stringify([status, stack.logged])).not.toContain("987654321");
+    const blockers = stack.object(idIn(namespace, next))?.blockers ?? [];
+    expect(blockers.map(({ to, reason }) => `${to} ${reason}`)).toEqual([
+      `${idIn(namespace, bad)} Refused`,
+    ]);
+    const sent = (await auditSince(mark, { user: user.name, namespace }))
+      .filter(({ verb }) => verb === "patch")
+      .map(briefEntry);
+    const refusedAt = sent.findIndex((each) => /web dry-run (?:400|422|500)/.test(each));
+    const writtenAt = sent.findIndex((each) => !each.includes("dry-run"));
+    expect(refusedAt).toBeGreaterThanOrEqual(0);
+    expect(sent[writtenAt]).toBe("patch configmaps/beside 201");
+    expect(refusedAt).toBeLessThan(writtenAt);
+    expect(await admin().find(targetIn(namespace, next))).toBeUndefined();
+  });
 
   test.each([
     { who: "a policy", bad: settings("bad", { forbidden: "1" }), code: 422 },
     { who: "the schema", bad: { ...settings("bad", {}), data: { a: { b: "c" } } }, code: 500 },
   ])(
-    "A7: what $who refuses at its apply holds its dependents only; everything else is applied, and drift is found",
+    "an apply that $who rejects holds only its dependents, and drift is still detected",
     async ({ bad, code }) => {
       const stack = await openTestStack({ config: ["apply: { preflight: false }"] });
       const { namespace } = stack;

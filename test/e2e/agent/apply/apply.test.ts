@@ -17,7 +17,7 @@ import { writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-/** What every object of ours carries besides what Git says. */
+/** The metadata that Lockstep adds to every object. */
 const OUR_MARKS = [
   "metadata.annotations.lockstep.dev/revision",
   "metadata.labels.applyset.kubernetes.io/part-of",
@@ -47,7 +47,7 @@ const WEB_PATHS = [
 ];
 
 describeReal("Applying", () => {
-  test("A1: every write is a forced server-side apply of one manager, guarded by uid and resourceVersion", async () => {
+  test("every write is a forced server-side apply by one manager, guarded by uid and resourceVersion", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const web = targetIn(namespace, WEB);
@@ -93,7 +93,7 @@ describeReal("Applying", () => {
     );
   });
 
-  test("A2: a field that Git drops is gone after the next sync", async () => {
+  test("a field that Git drops is removed by the next sync", async () => {
     const stack = await openTestStack();
     const web = targetIn(stack.namespace, WEB);
     const config = settings("web", { mode: "fast", colour: "red" });
@@ -115,7 +115,7 @@ describeReal("Applying", () => {
     });
   });
 
-  test("A2: a container that Git drops goes with all that others have put into it meanwhile", async () => {
+  test("a container that Git drops is removed with its foreign additions", async () => {
     const stack = await openTestStack();
     const containers = [
       { name: "web", image: "web:1.0.0" },
@@ -141,7 +141,7 @@ describeReal("Applying", () => {
     expect(entriesOf(live).filter((each) => each.startsWith("kubectl"))).toEqual([]);
   });
 
-  test("A2: a dropped field that another applier owns as well is taken over and goes", async () => {
+  test("a dropped field is removed even if another applier co-owns it", async () => {
     const stack = await openTestStack();
     const config = settings("web", { mode: "fast", colour: "red" });
     const target = targetIn(stack.namespace, config);
@@ -165,7 +165,7 @@ describeReal("Applying", () => {
     expect(ownersOf(live, "data.colour")).toEqual([]);
   });
 
-  test("A2: a dropped field that an allowed manager owns as well stays, and the status says whose it is", async () => {
+  test("a dropped field stays if an allowed manager co-owns it, and the status names that manager", async () => {
     const stack = await openTestStack({ config: ["ownership: { allow: [{ manager: tuner }] }"] });
     const config = settings("web", { mode: "fast", colour: "red" });
     const target = targetIn(stack.namespace, config);

@@ -84,7 +84,9 @@ describeReal("Applying without dead ends", () => {
     });
   });
 
-  test.concurrent("nor do defaults that the previous tool owns", async ({ onTestFinished }) => {
+  test.concurrent("defaults that the previous tool owns do not block a new strategy", async ({
+    onTestFinished,
+  }) => {
     const stack = await openTestStack({ whenDone: onTestFinished });
     await admin().create(deployment("web", { metadata: { namespace: stack.namespace } }), {
       as: "helm",

@@ -6,10 +6,10 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
-/** Once in a year: nothing but events wakes this agent. */
+/** A yearly schedule, so that only events trigger a pass. */
 const YEARLY_SCHEDULE = 'schedule: "0 0 1 1 *"';
 
-/** The first lists count as on their way until they are let in. */
+/** Keeps the initial lists pending until the gate opens. */
 function holdLists(gate: {
   isOpen: boolean;
   handlers: (() => void)[];
@@ -32,8 +32,8 @@ function holdLists(gate: {
   });
 }
 
-describeReal("The first look at the cluster", () => {
-  test("B13: a commit that comes while the first lists are on their way is taken without another event", async () => {
+describeReal("The initial list", () => {
+  test("a commit made during the initial list is applied without another event", async () => {
     const gate = { isOpen: false, handlers: [] as (() => void)[] };
     const before = await openTestStack();
     await before.commit(manifestFiles(settings("colours", { sky: "blue" })));

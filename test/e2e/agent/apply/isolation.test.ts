@@ -19,7 +19,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 const COUNT = suiteSize({ sample: 40, soak: 200 });
 const NAMES = Array.from({ length: COUNT - 1 }, (_, index) => `settings-${index}`);
 
-/** Objects that fail for good, each in its own way: at version 1 they are fine, where there is a version 1. */
+/** Objects that fail permanently at version 2, each in a different way. */
 const FAILING: readonly {
   readonly what: string;
   readonly before: JsonObject | undefined;
@@ -64,9 +64,9 @@ const FAILING: readonly {
   },
 ];
 
-describeReal(`one object of ${COUNT} that fails for good`, () => {
+describeReal(`One permanently failing object among ${COUNT}`, () => {
   test.each(FAILING.map((row) => [row.what, row] as const))(
-    "B4: it %s: all the others are applied, and foreign edits on them taken back",
+    "if it %s, the others are still applied and their drift is reverted",
     async (_, { before, after, seen }) => {
       const stack = await openTestStack({ config: ["prune: { enabled: false }"] });
       const { namespace } = stack;
@@ -75,7 +75,7 @@ describeReal(`one object of ${COUNT} that fails for good`, () => {
       await passUntil(stack, "all is in sync", (status) => status.inSync);
       await denyForbiddenSettings(namespace);
 
-      // An edit from before, on one in ten.
+      // One in ten objects has drift before the commit.
       await edit(
         stack,
         NAMES.filter((_name, index) => index % 10 === 0),
@@ -87,7 +87,7 @@ describeReal(`one object of ${COUNT} that fails for good`, () => {
       const stored = await dataByName(namespace);
       expect(NAMES.filter((name) => stored.get(name) !== VERSION_2)).toEqual([]);
 
-      // The one that fails goes back to what was last applied, where there is such a thing.
+      // The failing object is reverted to its last applied version, if it has one.
       const own = before?.["kind"] === "ConfigMap" ? ["bad"] : [];
       await edit(stack, ["settings-7", "settings-17", "settings-37", ...own]);
       await passes(stack, 3);
@@ -126,7 +126,7 @@ async function dataByName(namespace: string): Promise<ReadonlyMap<string, string
   );
 }
 
-/** How an object fails, in short. */
+/** Summarizes how an object fails. */
 function stateOf(stack: TestStack, id: string): string {
   const refusal = stack.stack.status.refusals.find((each) => each.id === id);
   if (refusal !== undefined) return `refused ${refusal.code}: ${refusal.message}`;

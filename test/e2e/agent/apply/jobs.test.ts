@@ -63,7 +63,7 @@ async function untilGone(stack: TestStack, job: JsonObject): Promise<void> {
 }
 
 describeReal("Jobs", () => {
-  test("B18: a Job gates its dependents by completion, is Done when its TTL took it, and never runs again", async () => {
+  test("a Job holds its dependents until it completes, and stays Done after its TTL deletes it", async () => {
     const job = migrate(
       "1",
       { ttlSecondsAfterFinished: 1 },
@@ -100,7 +100,7 @@ describeReal("Jobs", () => {
     expect(await writesOfJob(stack, mark)).toEqual(["patch 201"]);
   });
 
-  test("B18: a Job that goes as it ends is Done although no look saw it end, and never runs again", async () => {
+  test("a Job that is deleted as it completes counts as Done, and does not run again", async () => {
     const job = migrate(
       "1",
       { ttlSecondsAfterFinished: 0 },
@@ -118,7 +118,7 @@ describeReal("Jobs", () => {
     expect(await admin().find(targetIn(stack.namespace, AFTER))).toBeDefined();
   });
 
-  test("B18: a Job that failed opens no gate, and does not run again when it is gone", async () => {
+  test("a failed Job opens no gate, and does not run again after its deletion", async () => {
     const job = migrate("fail-1");
     const stack = await openTestStack();
     const mark = await auditMark();
@@ -141,7 +141,7 @@ describeReal("Jobs", () => {
     expect(await writesOfJob(stack, mark)).toEqual(["patch 201"]);
   });
 
-  test("B18: a Job whose successor a policy does not let in stays, and the status says so", async () => {
+  test("a Job is kept and reported if a policy rejects its replacement", async () => {
     const stack = await openTestStack();
     const old = marked(migrate("1"), RECREATED);
     await stack.commit(manifestFiles(old));
@@ -160,7 +160,7 @@ describeReal("Jobs", () => {
     expect(uidOf(await admin().get(targetIn(stack.namespace, old)))).toBe(uidOf(before));
   });
 
-  test("B18: a changed Job is refused with what helps; with leave it is made anew, and its pods do not stay", async () => {
+  test("a changed Job is rejected with advice, and recreated without leftover pods once that is allowed", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(migrate("1"), AFTER));
     await stack.sync();

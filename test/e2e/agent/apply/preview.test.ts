@@ -3,7 +3,7 @@ import { describeReal, type TestUser, takeUser } from "../../../support/cluster/
 import { runStates, stateRanges } from "../../../support/random-states/state-runs.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 
-/** States at a time, each with an agent of its own. */
+/** The number of states that run concurrently, each with its own agent. */
 const SLOTS = 6;
 
 describeReal("Preview", () => {
@@ -16,9 +16,9 @@ describeReal("Preview", () => {
     }
   });
 
-  // `PREVIEW_SEED=17 npx vitest run test/e2e/agent/apply/preview.test.ts` plays one state.
+  // `PREVIEW_SEED=17 npx vitest run test/e2e/agent/apply/preview.test.ts` runs one state.
   test.each(stateRanges().map((range) => [range.seeds, range] as const))(
-    "B3: the plan of a random repository and cluster lists exactly the writes of the pass that follows; seeds %s",
+    "the plan of a random state lists exactly the writes of the next pass (seeds %s)",
     { timeout: 300_000 },
     async (_seeds, range) => {
       const played = await runStates(range, users);
@@ -29,7 +29,7 @@ describeReal("Preview", () => {
     },
   );
 
-  test.skipIf(stateRanges().length === 1)("B3: the random states hold every kind of write", () => {
+  test.skipIf(stateRanges().length === 1)("the random states cover every kind of write", () => {
     const least = suiteSize({ sample: 1, soak: 10 });
     const often = [...planned].filter(([, count]) => count >= least).map(([requests]) => requests);
     expect(often.toSorted()).toEqual(["apply", "create", "delete", "transfer, apply"]);

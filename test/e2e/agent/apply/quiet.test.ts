@@ -15,7 +15,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { passes } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-/** Each object of the stack, by what its id says. */
+/** The API version of each kind in the stack. */
 const KINDS: Readonly<Record<string, string>> = {
   Gadget: "",
   RoleBinding: "rbac.authorization.k8s.io/v1",
@@ -70,7 +70,10 @@ async function requestsSince(stack: TestStack, mark: number): Promise<readonly A
   return entries.filter(({ verb }) => verb !== "watch");
 }
 
-/** Passes until one has asked nothing and the parent tells how things are: it is written once a second at most. */
+/**
+ * Runs passes until one sends no request and the state ConfigMap is current. It is written at most
+ * once a second.
+ */
 async function settle(stack: TestStack): Promise<void> {
   const { agentNamespace: namespace, name } = stack;
   const parent = { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };
@@ -79,7 +82,7 @@ async function settle(stack: TestStack): Promise<void> {
     await stack.pass();
     if ((await requestsSince(stack, mark)).length > 0) return false;
     const reported = textAt(await admin().get(parent), "data", "status.json") ?? "";
-    // How often this run wrote is told with the next news only.
+    // The write count is stored only together with another change.
     const { writes: _, ...present } = stack.stack.status;
     expect(JSON.parse(reported)).toMatchObject({ stacks: [present] });
     return true;
@@ -96,7 +99,7 @@ async function versionsOf(targets: readonly Target[]): Promise<readonly string[]
 }
 
 describeReal("Quiet when converged", () => {
-  test("A3: twenty passes over empty lists, numbers, quantities and defaults write nothing", async () => {
+  test("twenty passes over empty lists, numbers, quantities and defaults write nothing", async () => {
     const { stack, targets } = await openOddStack();
     await settle(stack);
     const before = await versionsOf(targets);
@@ -109,7 +112,7 @@ describeReal("Quiet when converged", () => {
     expect(await versionsOf(targets)).toEqual(before);
   });
 
-  test("B9: a converged pass makes no request; a restart dry-runs only a Secret that has no key", async () => {
+  test("a converged pass makes no request, and a restart dry-runs only a Secret that has no key", async () => {
     const { stack } = await openOddStack();
     await settle(stack);
     const mark = await auditMark();

@@ -7,19 +7,24 @@ import { ALLOWED, rolling, writesOf } from "../../../support/manifests/unchangea
 import { passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
-/** What somebody adds to the metadata. */
+/** A foreign addition to the metadata. */
 const EVIL = { labels: { evil: "yes" } };
 
-describeReal("objects that cannot be changed, and that somebody else changed", () => {
+describeReal("Immutable objects with foreign changes", () => {
   test.each([
-    { leave: "without leave", marks: {}, writes: ["patch 200", "patch 200"], inSync: false },
     {
-      leave: "with leave, too, before the delete",
+      leave: "when recreation is not allowed",
+      marks: {},
+      writes: ["patch 200", "patch 200"],
+      inSync: false,
+    },
+    {
+      leave: "before the delete, when recreation is allowed",
       marks: ALLOWED,
       writes: ["patch 200", "patch 200", "delete 200", "patch 201"],
       inSync: true,
     },
-  ])("B18: what somebody added goes back, and is theirs in the report: $leave", async (row) => {
+  ])("a foreign addition is reverted and attributed: $leave", async (row) => {
     const stack = await openTestStack();
     const before = marked(rolling("web", "1.0.0"), row.marks);
     const labels = { app: "web", part: "front" };
@@ -38,7 +43,7 @@ describeReal("objects that cannot be changed, and that somebody else changed", (
     expect(await writesOf(stack, mark, after)).toEqual(row.writes);
   });
 
-  test("B18: one that has the name and that this stack never applied is not deleted, with leave either: it waits, says why, and goes on once a person has deleted it", async () => {
+  test("an object that this stack never applied is not recreated, and waits until a user deletes it", async () => {
     const stack = await openTestStack();
     const theirs = rolling("web", "1.0.0");
     const wanted = marked(

@@ -20,8 +20,8 @@ function apiAfterDb(version: string, labels: JsonObject): JsonObject {
   return marked(marked(rolling("api", version, { labels }), ALLOWED), AFTER_DB);
 }
 
-describeReal("the order in which objects are made anew", () => {
-  test("O21: SIGKILL between the delete and the create: the next agent makes it from Git, once", async () => {
+describeReal("The order of recreation", () => {
+  test("after a kill between the delete and the create, the next agent creates the object once", async () => {
     const stack = await openTestStack();
     const pods = { "test.lockstep.dev/stops-after": "3s" };
     const before = marked(rolling("web", "1.0.0", { pods }), ALLOWED);
@@ -55,7 +55,7 @@ describeReal("the order in which objects are made anew", () => {
     expect(await writesOf(stack, mark, after)).toEqual(["delete 200", "patch 201"]);
   }, 120_000);
 
-  test("O17: a target that is made anew at a lower version goes after its dependent", async () => {
+  test("a target that is recreated at a lower version follows its dependent", async () => {
     const stack = await openTestStack();
     await stack.commit(
       manifestFiles(
@@ -80,7 +80,7 @@ describeReal("the order in which objects are made anew", () => {
     ]);
   });
 
-  test("B2: a dependent is not taken away while its target's upgrade hangs, because it could not come back", async () => {
+  test("a dependent is not deleted for recreation while its target's upgrade is stuck", async () => {
     const stack = await openTestStack();
     const db = rolling("db", "1.0.0");
     const api = apiAfterDb("1.0.0", { app: "api" });

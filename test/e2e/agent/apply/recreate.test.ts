@@ -25,7 +25,7 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 const HELP = 'set lockstep.dev/recreate: "allowed" in Git to delete and recreate the object';
 
-/** What cannot be changed in place, with the field that the refusal has to name. */
+/** A change that cannot be made in place, and the field that the error must name. */
 interface Row {
   readonly what: string;
   readonly field: string;
@@ -103,9 +103,9 @@ function container(name: string): JsonObject {
   return { name, image: `${name}:1.0.0` };
 }
 
-describeReal("objects that cannot be changed", () => {
+describeReal("Immutable fields", () => {
   test.each(ROWS)(
-    "B18: $what is Stalled at $field, and with leave is made anew",
+    "$what stalls at $field, and is recreated once that is allowed",
     async ({ field, before, after }) => {
       const stack = await openTestStack();
       const target = targetIn(stack.namespace, before);
@@ -133,7 +133,7 @@ describeReal("objects that cannot be changed", () => {
       const plan = await stack.preview();
       expect(plan.objects.map(({ action }) => action)).toEqual(["recreate"]);
       expect(await writesOf(stack, mark, after)).toEqual([]);
-      // Nobody else deleted it: that is no drift.
+      // The agent's own delete is not drift.
       expect(await stack.sync()).toMatchObject({ inSync: true, refusals: [], drift: [] });
       expect(await writesOf(stack, mark, after)).toEqual(["delete 200", "patch 201"]);
       expect(uidOf(await admin().get(target))).not.toBe(uidOf(old));
@@ -142,7 +142,7 @@ describeReal("objects that cannot be changed", () => {
     },
   );
 
-  test("B18: a StorageClass, which has no namespace, is made anew in the same way", async () => {
+  test("a cluster-scoped StorageClass is recreated in the same way", async () => {
     const stack = await openTestStack();
     const after = disks(stack.namespace, "fast");
     await stack.commit(manifestFiles(disks(stack.namespace, "slow")));
@@ -153,7 +153,7 @@ describeReal("objects that cannot be changed", () => {
     expect(await writesOf(stack, mark, after)).toEqual(["delete 200", "patch 201"]);
   });
 
-  test("B18: the trial comes before the delete, which is guarded, and the new one after the last old pod", async () => {
+  test("a dry run precedes the guarded delete, and the create waits for the last old pod", async () => {
     const stack = await openTestStack();
     const pods = { "test.lockstep.dev/stops-after": "1s" };
     const before = marked(rolling("web", "1.0.0", { pods }), ALLOWED);
@@ -198,7 +198,7 @@ describeReal("objects that cannot be changed", () => {
     expect(ends.every((index) => index < created)).toBe(true);
   });
 
-  test("B18: claims, volumes and kinds are never deleted, whatever the annotation says", async () => {
+  test("claims, volumes and CRDs are never recreated, even with the annotation", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const before = [
@@ -243,13 +243,13 @@ function disks(name: string, speed: string): JsonObject {
   };
 }
 
-/** A kept object says so itself. */
+/** An immutable ConfigMap that is annotated not to be pruned. */
 function kept(value: string): JsonObject {
   const annotations = { "lockstep.dev/prune": "disabled" };
   return { ...marked(settings("kept", { value }), { annotations }), immutable: true };
 }
 
-/** A StatefulSet whose claims go with it. */
+/** A StatefulSet whose claims are deleted with it. */
 function withClaims(serviceName: string): JsonObject {
   return statefulSet("db", {
     serviceName,

@@ -63,7 +63,7 @@ function adviceOf(stack: TestStack): string {
   return [cause, ...conditions].map((each) => each?.message ?? "").join("; ");
 }
 
-/** Runs the first kubectl command of the status as it stands there. */
+/** Runs the first kubectl command in the status, verbatim. */
 async function followAdvice(stack: TestStack): Promise<void> {
   const [, command = ""] = /kubectl ([^;]+)/.exec(adviceOf(stack)) ?? [];
   const { code, stderr } = await kubectl(command.replaceAll("'", "").split(" "));

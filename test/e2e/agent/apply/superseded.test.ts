@@ -14,7 +14,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { blockersOf, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-/** Ways in which a commit goes wrong, and what is seen of it. */
+/** Ways in which a commit fails, and how each shows in the status. */
 const BAD: readonly {
   readonly what: string;
   readonly tag: string;
@@ -46,7 +46,7 @@ const BAD: readonly {
 
 describeReal("a push during a bad rollout", () => {
   test.each(BAD.map((row) => [row.what, row] as const))(
-    "B13: %s: the next commit is applied, and nothing of the bad one is written after it",
+    "%s: the next commit is applied, and the bad one is not written after it",
     async (_, { tag, isNeverReady = false, forbidden = {}, isSeen }) => {
       const stack = await openTestStack();
       await denyForbiddenSettings(stack.namespace);
@@ -70,7 +70,7 @@ describeReal("a push during a bad rollout", () => {
     },
   );
 
-  test("B13: a push back to what was there before is taken in the same way", async () => {
+  test("a commit that restores the previous state is applied in the same way", async () => {
     const stack = await openTestStack();
     await stack.commit(files("1.0.0", { data: {} }));
     stack.start();
@@ -89,7 +89,7 @@ describeReal("a push during a bad rollout", () => {
   });
 });
 
-/** db, api that comes after db and notes, which wait for nothing. */
+/** `api` depends on `db` and `notes`. */
 function files(
   version: string,
   bad: { readonly tag?: string; readonly isNeverReady?: boolean; readonly data: JsonObject },
@@ -119,7 +119,7 @@ function idOf(stack: TestStack, name: string): string {
   return idIn(stack.namespace, deployment(name));
 }
 
-/** The commit whose intent was sent. */
+/** The commit that a write came from. */
 function revisionOf(entry: AuditEntry): string {
   return textAt(entry.body, "metadata", "annotations", "lockstep.dev/revision") ?? "";
 }

@@ -17,7 +17,7 @@ import { writeKubeconfig } from "../../../support/real/write-kubeconfig.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { SILENT_LOG, SYSTEM_CLOCK } from "../../../support/time/system-ports.ts";
 
-describeReal("ClusterPort when the API server goes and comes", () => {
+describeReal("ClusterPort across API server restarts", () => {
   let plane: ControlPlane;
   let admin: KubeClient;
 
@@ -31,7 +31,7 @@ describeReal("ClusterPort when the API server goes and comes", () => {
     await plane.stop();
   });
 
-  test("a following survives a restart, and drops what was deleted in its absence", async () => {
+  test("a watch survives a restart, and drops objects that were deleted meanwhile", async () => {
     const cluster = connect(plane.address.kubeconfig);
     await admin.create(configMap("default", "stays"));
     await admin.create(configMap("default", "goes"));
@@ -52,14 +52,14 @@ describeReal("ClusterPort when the API server goes and comes", () => {
     await cluster.close();
   });
 
-  test("a watch whose past was compacted lists anew and misses no deletion", async () => {
+  test("a watch whose revision was compacted relists and misses no deletion", async () => {
     const cluster = connect(plane.address.kubeconfig);
     await admin.create(configMap("default", "before"));
     const following = cluster.watch({ ...CONFIG_MAPS, namespace: "default" }, () => {});
     await eventually("synced", () => namesIn(following).includes("before"));
     await plane.stopApiServer();
     await plane.startApiServer();
-    // The watch cache of the new server begins here, and etcd forgets what was before.
+    // The new server's watch cache starts here, and etcd compacts the earlier revisions.
     await admin.delete({
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -99,7 +99,7 @@ describeReal("ClusterPort when the API server goes and comes", () => {
     await cluster.close();
   });
 
-  test("nobody at that address is unreachable, and says the address", async () => {
+  test("a closed port is unreachable, and the error names the address", async () => {
     const path = `${plane.address.folder}/nobody.kubeconfig`;
     const url = "https://127.0.0.1:1";
     const cluster = connect(await writeKubeconfig(path, { ...plane.address, url }));

@@ -44,7 +44,7 @@ describeReal("ClusterPort on a real API server", () => {
       expect(text).toBe(found);
     });
 
-    test("are asked for once, and a missing one once a second", async () => {
+    test("are discovered once, and a missing one at most once a second", async () => {
       const { cluster, user } = await connectTestCluster();
       const mark = await auditMark();
       await cluster.findKind({ group: "apps", kind: "Deployment" });
@@ -88,7 +88,7 @@ describeReal("ClusterPort on a real API server", () => {
       ]);
     });
 
-    test("what may not be read is unreadable, never absent", async () => {
+    test("a forbidden object is unreadable, never absent", async () => {
       const user = await takeUser({ isAdmin: false });
       const { cluster } = await connectTestCluster({ user });
       const ref = configMapRef("default", "anything");
@@ -120,7 +120,7 @@ describeReal("ClusterPort on a real API server", () => {
       ]);
     });
 
-    test("a list is walked page by page, and its items say what they are", async () => {
+    test("a list is paginated, and its items have a kind and apiVersion", async () => {
       const { cluster, user } = await connectTestCluster();
       const namespace = await freshNamespace();
       const names = Array.from({ length: 620 }, (_, n) => `item-${n}`);

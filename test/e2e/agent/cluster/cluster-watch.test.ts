@@ -12,8 +12,8 @@ import {
 import { eventually } from "../../../support/runner/eventually.ts";
 
 describeReal("ClusterPort on a real API server", () => {
-  describe("a following", () => {
-    test("lists, then follows changes and deletions", async () => {
+  describe("a watch", () => {
+    test("lists, then delivers changes and deletions", async () => {
       const { cluster, errors } = await connectTestCluster();
       const namespace = await freshNamespace();
       await admin().create(configMap(namespace, "first"));
@@ -47,7 +47,7 @@ describeReal("ClusterPort on a real API server", () => {
       expect(errors).toEqual([]);
     });
 
-    test("shares one watch with those of other stacks, and sees only its own members", async () => {
+    test("is shared between stacks, each of which sees only its own members", async () => {
       const { cluster, errors } = await connectTestCluster();
       const namespace = await freshNamespace();
       const label = "applyset.kubernetes.io/part-of";
@@ -73,7 +73,7 @@ describeReal("ClusterPort on a real API server", () => {
       expect([cluster.requestCounts().watches, errors]).toEqual([1, []]);
     });
 
-    test("of one object by name sees only that one", async () => {
+    test("by name sees only that object", async () => {
       const { cluster } = await connectTestCluster();
       const namespace = await freshNamespace();
       await Promise.all(
@@ -84,7 +84,7 @@ describeReal("ClusterPort on a real API server", () => {
       expect(namesIn(following)).toEqual(["two"]);
     });
 
-    test("of a kind that is not served yet finds it when its CRD comes, and loses it when the CRD goes", async () => {
+    test("starts when its CRD is created, and empties when the CRD is deleted", async () => {
       const { cluster, errors } = await connectTestCluster();
       const namespace = await freshNamespace();
       const group = `${namespace}.example.com`;
@@ -118,7 +118,7 @@ describeReal("ClusterPort on a real API server", () => {
       expect(errors).toEqual([]);
     });
 
-    test("that is forbidden says so, goes on trying, and works once it is allowed", async () => {
+    test("reports that it is forbidden, retries, and works once it is allowed", async () => {
       const user = await takeUser({ isAdmin: false });
       const { cluster } = await connectTestCluster({ user });
       const namespace = await freshNamespace();
@@ -137,7 +137,7 @@ describeReal("ClusterPort on a real API server", () => {
       expect(namesIn(following)).toContain("a");
     });
 
-    test("that is stopped ends its watch at once", async () => {
+    test("closes its connection when it is stopped", async () => {
       const { cluster } = await connectTestCluster();
       const namespace = await freshNamespace();
       let calls = 0;

@@ -14,7 +14,7 @@ import { admin, describeReal, freshNamespace } from "../../../support/cluster/re
 
 describeReal("ClusterPort on a real API server", () => {
   describe("writes", () => {
-    test("A1: an apply creates, then changes, as one Apply entry of our manager", async () => {
+    test("an apply creates and then updates, with one Apply entry of our manager", async () => {
       const { cluster, user } = await connectTestCluster();
       const namespace = await freshNamespace();
       const ref = configMapRef(namespace, "settings");
@@ -53,7 +53,7 @@ describeReal("ClusterPort on a real API server", () => {
     });
 
     test.each([
-      { who: "somebody wrote since the read", stale: "resourceVersion" },
+      { who: "the object changed since the read", stale: "resourceVersion" },
       { who: "the object is another one by now", stale: "uid" },
       { who: "the object is gone", stale: "object" },
     ])("an apply is a conflict when $who", async ({ stale }) => {
@@ -74,7 +74,7 @@ describeReal("ClusterPort on a real API server", () => {
       expect((await cluster.read(ref)).kind).toBe(stale === "object" ? "absent" : "present");
     });
 
-    test("F5: an ownership patch on an object that changed since is a conflict, and changes nothing", async () => {
+    test("an ownership patch on an object that has changed conflicts and changes nothing", async () => {
       const { cluster } = await connectTestCluster();
       const namespace = await freshNamespace();
       const ref = configMapRef(namespace, "owned");

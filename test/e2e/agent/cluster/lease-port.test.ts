@@ -13,7 +13,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { SYSTEM_CLOCK } from "../../../support/time/system-ports.ts";
 
 describeReal("LeasePort on a real API server", () => {
-  test("the first holder keeps it while it renews; another takes it only after it stood still for 13 s", async () => {
+  test("the holder keeps a Lease by renewing it, and another takes it after 13 s without a renewal", async () => {
     const namespace = await freshNamespace();
     const clock = new MovedClock();
     const first = await connectTestCluster({ namespace, holder: "first", clock });
@@ -24,7 +24,7 @@ describeReal("LeasePort on a real API server", () => {
     clock.move(9_000);
     expect(brief(await first.lease.hold("shop"), clock)).toBe("held, renew within 8 s");
     clock.move(9_000);
-    // A change was seen: the time runs from here, whatever the other's clock says.
+    // Expiry counts from when a change was observed, regardless of the holder's clock.
     expect(brief(await second.lease.hold("shop"), clock)).toBe("taken by first for 13 s");
     clock.move(12_900);
     expect(brief(await second.lease.hold("shop"), clock)).toBe("taken by first for 0.1 s");
@@ -34,7 +34,7 @@ describeReal("LeasePort on a real API server", () => {
     expect(briefLease(await readLease(namespace))).toBe("second 15 s 1 transition(s)");
   });
 
-  test("a Lease that was given back is free at once, and only its holder gives it back", async () => {
+  test("a released Lease is free at once, and only its holder can release it", async () => {
     const namespace = await freshNamespace();
     const first = await connectTestCluster({ namespace, holder: "first" });
     const second = await connectTestCluster({ namespace, holder: "second" });
@@ -47,7 +47,7 @@ describeReal("LeasePort on a real API server", () => {
     await first.lease.release("nothing");
   });
 
-  test("a Lease is deleted by its holder, or when nobody holds it; that of somebody else stays", async () => {
+  test("a Lease is deleted only by its holder, or when it is free", async () => {
     const namespace = await freshNamespace();
     const first = await connectTestCluster({ namespace, holder: "first" });
     const second = await connectTestCluster({ namespace, holder: "second" });
@@ -63,7 +63,7 @@ describeReal("LeasePort on a real API server", () => {
     await second.lease.remove("shop");
   });
 
-  test("of ten that want it at once, one holds it", async () => {
+  test("exactly one of ten concurrent candidates acquires a Lease", async () => {
     const namespace = await freshNamespace();
     const names = Array.from({ length: 10 }, (_, index) => `replica-${index}`);
     const { user } = await connectTestCluster();
@@ -125,14 +125,14 @@ describeReal("LeasePort on a real API server", () => {
     expect(await lease.hold("shop")).not.toHaveProperty("wasReset");
   });
 
-  test("the agent's namespace is made when it is missing", async () => {
+  test("the agent's namespace is created if it is missing", async () => {
     const namespace = `${await freshNamespace()}-new`;
     const { lease } = await connectTestCluster({ namespace, holder: "first" });
     expect((await lease.hold("shop")).kind).toBe("held");
   });
 });
 
-/** The real time, moved forward by hand. */
+/** A clock that starts at the real time and advances only by `move`. */
 class MovedClock implements ClockPort {
   #movedMs = 0;
   readonly #startMs = Date.now();

@@ -13,7 +13,7 @@ import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import { setElasticStatus } from "../../../support/rollout/set-elastic-status.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 
-describeReal("the test bed", () => {
+describeReal("The test control plane", () => {
   test("a Deployment rolls, and says why when its image is broken", async () => {
     const namespace = await freshNamespace();
     await admin().create(deployment(namespace, "web:1.0.0"));
@@ -58,7 +58,7 @@ describeReal("the test bed", () => {
     expect(readyAt - Date.parse(conditions.created ?? "")).toBeGreaterThanOrEqual(1_000);
   });
 
-  test("the audit log has the write of a user of one's own when its answer is back", async () => {
+  test("a write is in the audit log by the time its response arrives", async () => {
     const namespace = await freshNamespace();
     const user = await takeUser();
     const client = new KubeClient({ ...realCluster(), token: user.token }, "agent/1");
@@ -94,7 +94,7 @@ describeReal("the test bed", () => {
     });
   });
 
-  test("the operator of the Elastic kinds writes status, and status moves no generation", async () => {
+  test("the fake Elastic operator writes status without changing the generation", async () => {
     const namespace = await freshNamespace();
     const target = {
       apiVersion: "elasticsearch.k8s.elastic.co/v1",

@@ -14,8 +14,8 @@ const LEASE = { timeoutMs: 60_000 };
 const COLOURS = settings("colours", { sky: "blue" });
 const SHAPES = settings("shapes", { sun: "round" });
 
-describeReal("an agent that knows an older commit", () => {
-  test("G6: each object tells the commit that it was applied from", async () => {
+describeReal("An agent with an outdated commit", () => {
+  test("each object records the commit that it was applied from", async () => {
     const stack = await openTestStack();
     const first = await stack.commit(manifestFiles(COLOURS, SHAPES));
     await stack.sync();
@@ -25,7 +25,7 @@ describeReal("an agent that knows an older commit", () => {
     expect((await revisionsOf(stack))[0]).toBe(second);
   });
 
-  test("G6: one that slept while another applied a newer one overwrites and makes nothing anew, though its repository is silent", async () => {
+  test("a paused agent does not undo a newer commit, even while its repository is unreachable", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(COLOURS, SHAPES));
     const sleeper = await startAgent(stack);
@@ -57,7 +57,7 @@ describeReal("an agent that knows an older commit", () => {
   }, 150_000);
 });
 
-/** Of what is there of `colours` and `shapes`. */
+/** The revision annotations of `colours` and `shapes`. */
 async function revisionsOf(stack: TestStack): Promise<readonly (string | undefined)[]> {
   const targets = [COLOURS, SHAPES].map((object) => targetIn(stack.namespace, object));
   const live = await Promise.all(targets.map(async (target) => admin().get(target)));
@@ -75,7 +75,7 @@ async function untilSky(stack: TestStack, sky: string, said: () => string): Prom
   );
 }
 
-/** What the agent that holds the stack wrote into its parent. */
+/** The status that the Lease holder stored in the state ConfigMap. */
 async function statusOf({ agentNamespace, name }: TestStack): Promise<string> {
   const parent = { apiVersion: "v1", kind: "ConfigMap", name: `lockstep-${name}` };
   const live = await admin().find({ ...parent, namespace: agentNamespace });

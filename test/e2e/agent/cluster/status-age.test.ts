@@ -10,7 +10,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
-/** What `status` says in a process of its own, the sentence and what stands below it. */
+/** The output of `status` from a separate agent: the summary and the lines below it. */
 async function statusLinesOf(like: TestStack, clock = movableClock()): Promise<readonly string[]> {
   const asking = await openTestStack({ like, clock });
   const mark = await auditMark();
@@ -21,12 +21,12 @@ async function statusLinesOf(like: TestStack, clock = movableClock()): Promise<r
   return text.split("\n").filter((line) => !line.startsWith("    ") && !line.startsWith("  tier"));
 }
 
-describeReal("How old a status is", () => {
-  test("B9, F1: in sync is said with its age, and that nobody looks after it, once the agent has ended", async () => {
+describeReal("The age of a status", () => {
+  test("after the agent exits, the status shows its age and that the stack is unwatched", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(settings("sea", { sky: "blue" })));
     expect((await stack.sync()).inSync).toBe(true);
-    // A sync gives the Lease back.
+    // A sync releases the Lease.
     expect(await statusLinesOf(stack)).toEqual([
       expect.stringMatching(/: in sync at [0-9a-f]{7} \(1 object\), as of \d+s ago$/),
       expect.stringMatching(/^ {2}unwatched: no agent holds the stack's Lease: /),
@@ -37,7 +37,7 @@ describeReal("How old a status is", () => {
     expect((await statusLinesOf(stack, later))[0]).toMatch(/\(1 object\), as of 3h\d*m? ago$/);
   });
 
-  test("B9, F1: an agent that finds nothing to do is seen by its Lease; one that was killed is not, after that has run out", async () => {
+  test("an idle agent counts as running until its Lease expires", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(settings("sea", { sky: "blue" })));
     stack.start();

@@ -19,11 +19,11 @@ const RULES = [
   "{ manager: of-path, paths: [/metadata/annotations/of-path] }",
 ];
 
-/** Each adds the annotation of its own name. */
+/** Each adds an annotation named after itself. */
 const UPDATERS = ["exact", "exact-not", "prefix-a", "prefix", "blue-1", "blue-10", "applier"];
 
 describeReal("Allow rules", () => {
-  test("F9: by exact name, prefix, expression, operation, kind and path: what a rule names stays, all else goes", async () => {
+  test("rules match by name, prefix, expression, operation, kind and path, and all other additions are reverted", async () => {
     const stack = await openTestStack({ config: [`ownership: { allow: [${RULES.join(", ")}] }`] });
     const objects = [settings("a", { one: "1" }), service("a")];
     const [config, web] = objects.map((each) => targetIn(stack.namespace, each));

@@ -22,8 +22,8 @@ const RULES = [
   'ownership: { allow: [{ manager: "tuner", paths: ["/data/depth"] }] }',
 ];
 
-describeReal("Differences that a rule lets be", () => {
-  test("F9, W6: `drift` lists what is ignored and what is allowed, each with its rule; none of it is open", async () => {
+describeReal("Ignored and allowed differences", () => {
+  test("drift lists ignored and allowed differences with their rules, and none counts as open", async () => {
     const sea = settings("sea", { sky: "blue", depth: "9" });
     const stack = await openTestStack({ config: RULES });
     await stack.commit(manifestFiles(sea));
@@ -42,7 +42,7 @@ describeReal("Differences that a rule lets be", () => {
       "recorded",
       "not reverted: ignored by a rule (ignore /data/sky of painter*)",
     ];
-    // By the server's judgement, and by what was verified before.
+    // The first round uses a dry run, and the second its cached result.
     for (const _ of ["first", "second"]) {
       const found = await findDifferences(stack.stack);
       expect(found.open).toBe(0);
@@ -63,7 +63,7 @@ describeReal("Differences that a rule lets be", () => {
     expect(live["data"]).toEqual({ sky: "red", depth: "11" });
   });
 
-  test("F9: what a rule lets somebody hold is not taken back by a write for something else, until Git changes that very value", async () => {
+  test("an allowed value survives unrelated writes, until Git changes that value", async () => {
     const stack = await openTestStack({ config: RULES });
     await stack.commit(manifestFiles(settings("sea", { depth: "9", waves: "1" })));
     await synced(stack);

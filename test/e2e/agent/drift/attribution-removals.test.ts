@@ -18,7 +18,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 const COLOURS = settings("colours", { sky: "blue", sea: "green", sun: "red" });
 
-/** In sync, then watched by an agent that only observes. */
+/** Syncs a stack, then continues with an agent in observe mode. */
 async function openWatched(): Promise<TestStack> {
   const synced = await openTestStack();
   await synced.commit(manifestFiles(COLOURS));
@@ -41,8 +41,8 @@ async function driftOf(stack: TestStack): Promise<readonly string[]> {
   );
 }
 
-describeReal("Who removed it", () => {
-  test("B5: who removes a field and adds another in one edit is named; who only removes is not; after a restart nobody is", async () => {
+describeReal("Attribution of removals", () => {
+  test("a removal is attributed only if the same edit adds a field, and not after a restart", async () => {
     const stack = await openWatched();
     const target = targetIn(stack.namespace, COLOURS);
     await edit(stack, "sed -i '/^  sky: /d; s/^data:$/data:\\n  moon: white/'");
@@ -62,7 +62,7 @@ describeReal("Who removed it", () => {
     ]);
   });
 
-  test("B5: an enforcing agent names the remover of what it puts back", async () => {
+  test("an enforcing agent names the manager that removed a restored field", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(COLOURS));
     await stack.sync();
@@ -80,7 +80,7 @@ describeReal("Who removed it", () => {
     ]);
   });
 
-  test("F16: a forged name is told as recorded, (lockstep, Update) is foreign; drift and blame write nothing", async () => {
+  test("a forged manager name is reported as recorded, an Update under our name is foreign, and drift and blame write nothing", async () => {
     const stack = await openWatched();
     const target = targetIn(stack.namespace, COLOURS);
     await admin().patch(target, { merge: { data: { sky: "dark" } } }, { as: "lockstep" });

@@ -14,7 +14,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 const DEFAULT_RANGE = suiteSize({ sample: "0-29", soak: "0-319" });
 
-/** Seeds to play: `ATTRIBUTION_SEEDS=7` or `0-299`. */
+/** The seeds to run. `ATTRIBUTION_SEEDS=7` or `0-299` overrides the default. */
 function seeds(): readonly number[] {
   // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
   const [first = "0", last = first] = (process.env["ATTRIBUTION_SEEDS"] ?? DEFAULT_RANGE).split(
@@ -26,8 +26,8 @@ function seeds(): readonly number[] {
 
 const HISTORIES = seeds().map(drawHistory);
 
-describeReal("Who wrote it", () => {
-  test(`B5: of ${HISTORIES.length} random histories no wrong manager is named`, {
+describeReal("Attribution", () => {
+  test(`no wrong manager is named in ${HISTORIES.length} random histories`, {
     timeout: 120_000,
   }, async () => {
     const synced = await openTestStack();
@@ -55,14 +55,14 @@ describeReal("Who wrote it", () => {
     for (const stack of [watching, late]) {
       const { drift } = await stack.pass();
       expect(faultsIn(drift, records)).toEqual([]);
-      // A test that names nobody would be right as well.
+      // Attributing nothing would also pass the check above.
       const counts = countsOf(drift);
       expect(counts.get("changed recorded")).toBeGreaterThan(counts.get("changed unknown") ?? 0);
       expect(counts.get("added recorded")).toBeGreaterThan(counts.get("added unknown") ?? 0);
-      // Who removed something is seen in the watch alone.
+      // Only a watch shows which manager removed a field.
       const removers = counts.get("removed recorded") ?? 0;
       expect(removers > 0).toBe(stack === watching);
-      // So is who wrote what is applied by now.
+      // The same holds for a field that its writer now owns through an apply.
       expect(drift.some(isRecordedApply)).toBe(stack === watching);
     }
   });

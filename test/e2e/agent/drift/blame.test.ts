@@ -12,7 +12,7 @@ import { manifestFiles, settings, targetIn } from "../../../support/manifests/ku
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-/** What `blame` prints of an object, the head first, without ages. */
+/** The lines that `blame` prints for an object, without ages. */
 async function blamed(stack: TestStack, manifest: JsonObject): Promise<readonly string[]> {
   const { name } = targetIn(stack.namespace, manifest);
   const id = { ...idParts(manifest), namespace: stack.namespace, name };
@@ -37,8 +37,8 @@ async function edit(stack: TestStack, target: Target, data: JsonObject): Promise
   await untilSeen(stack, target);
 }
 
-describeReal("Who owns what, as it is judged", () => {
-  test("F1, F8: a released path says by what it is given up, whoever holds it", async () => {
+describeReal("Blame", () => {
+  test("an unmanaged path shows why it is unmanaged, regardless of its owner", async () => {
     const stack = await openTestStack({ config: ['ignore: [{ path: "/metadata/labels/tier" }]'] });
     await stack.commit(manifestFiles(web(), autoscaler()));
     await synced(stack);
@@ -48,14 +48,14 @@ describeReal("Who owns what, as it is judged", () => {
     await untilSeen(stack, target);
     const lines = await blamed(stack, web());
     const hpa = `HorizontalPodAutoscaler.autoscaling/${stack.namespace}/web`;
-    // Who scales what nobody owns is not recorded.
+    // The server records no owner when an unowned field is scaled.
     expect(lines).toContain(`(no owner) spec.replicas = 5 (released: ${hpa} sets it; Git says 2)`);
     expect(lines.find((line) => line.includes("labels.tier"))).toMatch(
       /^anna Update \S+ metadata\.labels\.tier = "z" \(released by a rule \(ignore \/metadata\/labels\/tier\); Git says "a"\)$/,
     );
   });
 
-  test("B19, F1: what Git has not rolled out yet is no fault of whoever holds what was applied", async () => {
+  test("a pending change in Git is not blamed on the owner of the applied value", async () => {
     const stack = await openTestStack();
     const applied = await stack.commit(manifestFiles(settings("sea", { sky: "blue", deep: "9" })));
     await synced(stack);
@@ -73,7 +73,7 @@ describeReal("Who owns what, as it is judged", () => {
     expect(lines.find((line) => line.includes("revision"))).toMatch(/\(Lockstep metadata\)$/);
   });
 
-  test("F1: where the commit that was applied cannot be had, Git's newest counts, and that is said", async () => {
+  test("if the applied commit is unavailable, blame uses the newest one and reports that", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(settings("sea", { sky: "blue" })));
     await synced(stack);

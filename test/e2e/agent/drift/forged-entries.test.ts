@@ -22,7 +22,7 @@ function containers(fields: JsonObject): JsonObject {
   return { "f:spec": { "f:template": { "f:spec": { "f:containers": fields } } } };
 }
 
-/** What somebody who may write `managedFields` claims to own. */
+/** A forged entry of `managedFields`. */
 interface Forgery {
   readonly what: string;
   readonly manifest: JsonObject;
@@ -103,7 +103,7 @@ async function forge(target: Target, forgery: Forgery): Promise<void> {
 
 describeReal("Forged entries of managedFields", () => {
   test.each(FORGERIES)(
-    "F16: $what: nothing is told as added but what was, what Git drops goes, and it is quiet then",
+    "$what: only real additions are reported, dropped fields are removed, and the stack settles",
     async (forgery) => {
       const { manifest, later } = forgery;
       const stack = await openTestStack();

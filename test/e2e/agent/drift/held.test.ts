@@ -29,7 +29,7 @@ const OLD_KIBANA = elasticObject(
   { version: OLD, count: 1, elasticsearchRef: { name: "logs" }, config: { theme: "light" } },
 );
 
-/** What is pending: a new version, another count, a label, and without the theme. */
+/** The pending change: a new version, count and label, and no theme. */
 const NEW_KIBANA = marked(
   elasticObject(
     "Kibana",
@@ -65,7 +65,7 @@ function isHeld(stack: TestStack): boolean {
   return logs?.phase === "ApplyingChanges" && ui?.phase === "DelayingChanges";
 }
 
-/** Early what is pending, a value of Git changed, one removed and one added: by kubectl, as a person in a hurry. */
+/** Makes the pending change early with kubectl, and changes, removes and adds one value. */
 async function editAll(ui: Target): Promise<void> {
   const spec = { version: NEW, count: 3, config: { theme: null, mode: "dark" } };
   const patch = JSON.stringify({ spec });
@@ -75,7 +75,7 @@ async function editAll(ui: Target): Promise<void> {
   await runKubectl(["annotate", "kibana", ui.name, "note=hotfix", ...where]);
 }
 
-/** Edits the held Kibana and lets the stack look. */
+/** Edits the held Kibana, and runs passes until the edits are reverted. */
 async function editAndRevert(stack: TestStack, ui: Target): Promise<void> {
   const before = await admin().get(ui);
   await editAll(ui);
@@ -89,7 +89,7 @@ async function editAndRevert(stack: TestStack, ui: Target): Promise<void> {
 }
 
 describeReal("Protected while held", () => {
-  test("B19: foreign edits on an object that waits for an upgrade go back to what was last applied, not to what is pending", async () => {
+  test("foreign edits on a held object are reverted to the last applied state, not the pending one", async () => {
     const { stack, logs, ui } = await openHeld();
     await editAndRevert(stack, ui);
     expect(isHeld(stack)).toBe(true);
@@ -109,7 +109,7 @@ describeReal("Protected while held", () => {
     expect(valueAt(after, "metadata", "labels", "stage")).toBe("next");
   });
 
-  test("B19: as well after a restart of the agent, and for what was edited while it was away", async () => {
+  test("edits made while the agent was down are reverted in the same way", async () => {
     const { stack, ui } = await openHeld();
     const before = await admin().get(ui);
     await editAll(ui);
@@ -124,10 +124,10 @@ describeReal("Protected while held", () => {
     expect(isHeld(restarted)).toBe(true);
   });
 
-  test("B19: a held object that somebody deletes comes back as it was last applied", async () => {
+  test("a deleted held object is restored as it was last applied", async () => {
     const { stack, logs, ui } = await openHeld();
     const before = await admin().get(ui);
-    // The operator has seen the new version, and begins: until then nobody knows what runs.
+    // The running version is unknown until the operator has observed the new spec.
     await rollOut(logs, { version: OLD, phase: "ApplyingChanges" });
     await admin().delete(ui);
     const after = await passUntil(stack, "it is back", () => isHeld(stack)).then(async () =>

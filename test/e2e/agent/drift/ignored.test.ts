@@ -32,7 +32,7 @@ function note(key: string): JsonObject {
 }
 
 describeReal("Ignored paths", () => {
-  test("W6: an ignored path is sent at creation, then never; its difference is listed with who made it", async () => {
+  test("an ignored path is sent only at creation, and its difference is listed with its manager", async () => {
     const path = "/spec/template/spec/containers/[name=web]/image";
     const stack = await openTestStack({
       config: [`ignore: [{ kinds: [Deployment.apps], names: [web], path: "${path}" }]`],
@@ -68,7 +68,7 @@ describeReal("Ignored paths", () => {
     expect(ownersOf(live, owned)).toEqual(["kubectl-set Update"]);
   });
 
-  test("W6: a rule that names a manager ignores what it owns, and nothing of others", async () => {
+  test("a rule with a manager ignores only that manager's fields", async () => {
     const stack = await openTestStack({
       config: ['ignore: [{ path: "/metadata/annotations/*", manager: "tuner*" }]'],
     });
@@ -89,7 +89,7 @@ describeReal("Ignored paths", () => {
     expect(entriesOf(live)).toContain("tuner-1 Update");
   });
 
-  test("W6: after its time an ignored path is enforced again, by a timer alone", async () => {
+  test("a timer enforces an ignored path again when its rule expires", async () => {
     const clock = movableClock();
     const until = new Date(clock.now() + 600_000).toISOString();
     const stack = await openTestStack({
@@ -110,7 +110,7 @@ describeReal("Ignored paths", () => {
     expect(clock.now()).toBeGreaterThanOrEqual(Date.parse(until));
   });
 
-  test("W6: inside of a list that is owned as a whole nothing can be ignored; it is said, and the list stays Git's", async () => {
+  test("a rule inside an atomic list has no effect and produces a warning", async () => {
     const stack = await openTestStack({
       config: ['ignore: [{ path: "/spec/template/spec/containers/[name=web]/args/0" }]'],
     });
@@ -133,7 +133,7 @@ describeReal("Ignored paths", () => {
     ]);
   });
 
-  test("F6: the CA bundle that cert-manager injects over a placeholder in Git stays over later commits", async () => {
+  test("a CA bundle that cert-manager injects over a placeholder survives later commits", async () => {
     const stack = await openTestStack();
     const ask = { annotations: { "cert-manager.io/inject-ca-from": "shop/web" } };
     const bare = mutatingWebhook(`web-${stack.name}`);

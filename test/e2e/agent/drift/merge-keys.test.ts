@@ -10,7 +10,7 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 describeReal("Merge keys", () => {
-  test("F11: somebody changes the port that names an item: one port afterwards, as in Git", async () => {
+  test("a changed merge key is reverted without leaving a duplicate port", async () => {
     const stack = await openTestStack();
     const web = service("web");
     const target = targetIn(stack.namespace, web);

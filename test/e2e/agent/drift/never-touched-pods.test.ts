@@ -16,7 +16,7 @@ const WEB = {
   spec: { containers: [{ name: "web", image: "web:1" }] },
 };
 
-/** As a scheduler and `kubectl debug` write it, each through a subresource of its own. */
+/** Binds the pod and adds a debug container, each through its subresource. */
 async function schedule(target: Target): Promise<void> {
   const answer = await admin().request({
     method: "POST",
@@ -47,12 +47,12 @@ async function openScheduled(): Promise<{ readonly stack: TestStack; readonly ta
   return { stack, target };
 }
 
-describeReal("Never touched, of a Pod", () => {
+describeReal("Never-touched fields of a Pod", () => {
   test.each([
     { owner: "nobody", peer: undefined },
     { owner: "before-first-apply", peer: "peer" },
   ])(
-    "F6: its node, its token and a debugger stay when its ownership was reset and $owner owns them",
+    "its node, token and debug container stay when its ownership was reset and $owner owns them",
     async ({ owner, peer }) => {
       const { stack, target } = await openScheduled();
       const reset = { metadata: { managedFields: [{}] } };

@@ -39,13 +39,13 @@ const CLUSTER_SCOPED: readonly string[] = [
 ];
 const ROWS = [...PROTECTED_FIELDS, ...TOOL_FIELDS];
 
-/** A sync waits for what has to become ready. */
+/** Uses a single pass for an object that never becomes ready, because a sync would wait for it. */
 async function settle(stack: TestStack, { isNeverReady }: ProtectedField): Promise<StackStatus> {
   return isNeverReady === true ? stack.pass() : stack.sync();
 }
 
-describeReal("Never touched", () => {
-  test.each(ROWS)("F6: $what stays when a label beside it is reverted", async (row) => {
+describeReal("Never-touched fields", () => {
+  test.each(ROWS)("$what stays when a label beside it is reverted", async (row) => {
     await row.serve?.();
     const stack = await openTestStack();
     const manifest = row.manifest(`web-${stack.name}`);
@@ -94,7 +94,7 @@ describeReal("Never touched", () => {
     );
   });
 
-  test("F6: replicas that Git left to a scaler stay, with the scaler's entry, when a label beside them is reverted", async () => {
+  test("replicas that Git left to a scaler keep their value and owner when a label is reverted", async () => {
     const stack = await openTestStack();
     const manifest = deployment("web");
     const target: Target = { ...targetOf(manifest), namespace: stack.namespace };
@@ -118,7 +118,7 @@ describeReal("Never touched", () => {
     expect(entryOf(after, entry)).toEqual(entryOf(before, entry));
   });
 
-  test("F6: what a webhook injects and what the server defaults stays when a label beside it is reverted", async () => {
+  test("webhook injections and server defaults stay when a label is reverted", async () => {
     const stack = await openTestStack();
     const side = { name: "proxy", image: "proxy:1.0.0" };
     await installWebhook({

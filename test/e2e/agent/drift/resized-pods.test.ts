@@ -13,7 +13,7 @@ const POD = {
   kind: "Pod",
   metadata: { name: "web" },
   spec: {
-    // Nobody starts it: a kubelet that runs it would have to know of resizing.
+    // The pod is never scheduled, because the fake kubelet cannot resize.
     schedulerName: "nobody",
     containers: [
       {
@@ -25,8 +25,8 @@ const POD = {
   },
 };
 
-describeReal("A Pod that somebody resizes", () => {
-  test("B5: kubectl patch --subresource resize is named, and what the server does not take back is told once", async () => {
+describeReal("A resized Pod", () => {
+  test("a resize is attributed, and reported once if the server does not revert it", async () => {
     const stack = await openTestStack();
     const target = { ...targetOf(POD), namespace: stack.namespace };
     await stack.commit(manifestFiles(POD));

@@ -26,7 +26,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 const SKY = settings("sky", { day: "blue", night: "black" });
 const REVERT = "lockstep.dev/revert";
 
-/** A stack that is only observed, with one ConfigMap that an enforcing agent made before. */
+/** A stack in observe mode, with one ConfigMap that was applied earlier. */
 async function openObserved(options: TestStackOptions = {}): Promise<TestStack> {
   const stack = await openTestStack();
   await stack.commit(manifestFiles(SKY));
@@ -42,14 +42,14 @@ async function paint(stack: TestStack, as: string, data: JsonObject): Promise<vo
   await admin().patch(targetIn(stack.namespace, SKY), { merge: { data } }, { as });
 }
 
-/** A person asks, and the agent's watch has seen it. */
+/** Requests a revert by annotation, and waits until the watch has it. */
 async function ask(stack: TestStack, what: string): Promise<void> {
   const target = targetIn(stack.namespace, SKY);
   await annotate(target, `${REVERT}=${what}`);
   await untilSeen(stack, target);
 }
 
-/** Passes until the annotation is gone from the server. */
+/** Runs passes until the annotation is removed. */
 async function untilAnswered(stack: TestStack): Promise<JsonObject> {
   await passUntil(stack, "the request is answered", ({ objects }) =>
     objects.every(({ conditions }) => conditions.every(({ type }) => type !== "RevertRequested")),
@@ -60,7 +60,7 @@ async function untilAnswered(stack: TestStack): Promise<JsonObject> {
 }
 
 describeReal("A revert on demand", () => {
-  test("F13: under observe it takes everything back once, touches nothing else, and then only looks on", async () => {
+  test("under observe, it reverts everything once and then only observes again", async () => {
     const stack = await openObserved();
     await stack.pass();
     await paint(stack, "anna", { day: "red", cloud: "white" });
@@ -89,7 +89,7 @@ describeReal("A revert on demand", () => {
     expect(textAt(await skyOf(stack), "data", "day")).toBe("red");
   });
 
-  test("F13: one manager's changes go back, what others changed or added stays theirs", async () => {
+  test("it reverts only the named manager's changes", async () => {
     const stack = await openTestStack();
     const web = deployment("web", { spec: { replicas: 1, minReadySeconds: 1 } });
     await stack.commit(manifestFiles(web));
@@ -126,7 +126,7 @@ describeReal("A revert on demand", () => {
     ).toEqual(["ben", "ben"]);
   });
 
-  test("F13: somebody who changed nothing of what Git has: only the request goes", async () => {
+  test("if the named manager changed nothing, only the annotation is removed", async () => {
     const stack = await openObserved();
     await stack.pass();
     await paint(stack, "anna", { day: "red" });
@@ -137,7 +137,7 @@ describeReal("A revert on demand", () => {
     expect((await writesSince(stack, mark)).map(briefEntry)).toEqual(["patch configmaps/sky 200"]);
   });
 
-  test("F13: a name that owns nothing of it is no request: it stays, and says whom it may name; so does each word of ours that is not understood", async () => {
+  test("an unknown manager or control key stays in place and is reported with the valid values", async () => {
     const stack = await openObserved();
     await stack.pass();
     await paint(stack, "anna", { day: "red" });
@@ -166,7 +166,7 @@ describeReal("A revert on demand", () => {
     expect(live["data"]).toEqual({ day: "blue", night: "black" });
   });
 
-  test("F13: create-only goes back to how it was made, and stays so", async () => {
+  test("a create-only object returns to how it was created", async () => {
     const stack = await openTestStack();
     const made = marked(SKY, { annotations: { "lockstep.dev/mode": "create-only" } });
     await stack.commit(manifestFiles(made));
@@ -177,13 +177,13 @@ describeReal("A revert on demand", () => {
     expect(live["data"]).toEqual({ day: "blue", night: "black" });
   });
 
-  test("F13: who dies between the revert and the answer reverts once more, and loses nothing", async () => {
+  test("an agent that is killed before it removes the annotation reverts again and loses nothing", async () => {
     let patches = 0;
     function dieAtAnswer(cluster: ClusterPort): ClusterPort {
       return interpose(cluster, {
         beforePatch: async () => {
           patches += 1;
-          // The first is the transfer of ownership, the second the answer.
+          // The first patch transfers ownership, and the second removes the annotation.
           if (patches === 2) throw new Error("killed");
           return Promise.resolve();
         },
@@ -203,7 +203,7 @@ describeReal("A revert on demand", () => {
     expect(live["data"]).toEqual({ day: "blue", night: "black" });
   });
 
-  test("F13: a write between the revert and the answer is no part of what was answered", async () => {
+  test("a write between the revert and the annotation's removal is reverted too", async () => {
     let isDone = false;
     const writers: (() => Promise<void>)[] = [];
     const stack = await openObserved({
@@ -217,7 +217,7 @@ describeReal("A revert on demand", () => {
         }),
     });
     await stack.pass();
-    // A changed value needs no transfer: the first patch is the answer.
+    // A changed value needs no transfer, so the first patch removes the annotation.
     await paint(stack, "anna", { day: "red" });
     writers.push(async () => paint(stack, "ben", { night: "white" }));
     await ask(stack, "all");
@@ -225,7 +225,7 @@ describeReal("A revert on demand", () => {
     expect(live["data"]).toEqual({ day: "blue", night: "black" });
   });
 
-  test("F13: under enforce the request is answered too, and off does not look", async () => {
+  test("the request is handled under enforce, and ignored in mode off", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(SKY));
     await stack.sync();

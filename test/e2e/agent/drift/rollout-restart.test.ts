@@ -37,7 +37,7 @@ async function markOf(target: Target): Promise<string | undefined> {
 }
 
 describeReal("kubectl rollout restart", () => {
-  test("F7: the restart of a person stays over syncs and a later commit: one new ReplicaSet, nothing reverted", async () => {
+  test("a manual restart survives syncs and a later commit, with one new ReplicaSet", async () => {
     const { stack, target } = await openRestarted([]);
     const written = await markOf(target);
     const mark = await auditMark();
@@ -51,7 +51,7 @@ describeReal("kubectl rollout restart", () => {
     expect(status.drift).toEqual([]);
   });
 
-  test("F7: with ownership.revert it is taken back, and status and report say that this rolled the pods", async () => {
+  test("with ownership.revert, it is reverted, and the status and report mention the rollout", async () => {
     const { stack, target } = await openRestarted([`ownership: { revert: ["${PATH}"] }`]);
     const status = await passUntil(
       stack,

@@ -34,8 +34,8 @@ async function openWithAutoscaler(): Promise<{ stack: TestStack; target: Target 
   return { stack, target };
 }
 
-describeReal("Released paths", () => {
-  test("F8: with an autoscaler in Git its scaling stays over syncs and later commits; replicas are sent at creation only", async () => {
+describeReal("Unmanaged paths", () => {
+  test("with an autoscaler in Git, replicas are sent only at creation and scaling survives later commits", async () => {
     const { stack, target } = await openWithAutoscaler();
     expect(await replicasOf(target)).toBe(2);
     await synced(stack);
@@ -61,7 +61,7 @@ describeReal("Released paths", () => {
     const live = await admin().get(target);
     expect(valueAt(live, "spec", "replicas")).toBe(5);
     expect(valueAt(live, "metadata", "labels", "tier")).toBe("b");
-    // The server notes no owner of a field that nobody owned before it was scaled.
+    // The server records no owner when an unowned field is scaled.
     expect(ownersOf(live, "spec.replicas")).toEqual([]);
     expect(status).toMatchObject({ drift: [], fights: [] });
     expect(status.lints.map(({ what }) => what)).toEqual([
@@ -70,7 +70,7 @@ describeReal("Released paths", () => {
     ]);
   });
 
-  test("F8: a commit that changes only released replicas writes nothing", async () => {
+  test("a commit that changes only unmanaged replicas writes nothing", async () => {
     const { stack, target } = await openWithAutoscaler();
     await synced(stack);
     const mark = await auditMark();
@@ -80,7 +80,7 @@ describeReal("Released paths", () => {
     expect([await replicasOf(target), status.drift]).toEqual([2, []]);
   });
 
-  test("F8: an autoscaler that a person makes later releases replicas without a reset or a restart; when it goes they are Git's again", async () => {
+  test("an autoscaler outside Git takes over replicas without a reset or restart, until it is deleted", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(web()));
     const target = targetIn(stack.namespace, web());
@@ -128,7 +128,7 @@ describeReal("Released paths", () => {
     expect(await writesSince(stack, quiet)).toEqual([]);
   });
 
-  test("F8: without an autoscaler kubectl scale is reported, reverted and counted as a write", async () => {
+  test("without an autoscaler, kubectl scale is reported, reverted and counted as a write", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(web()));
     const target = targetIn(stack.namespace, web());
@@ -143,7 +143,7 @@ describeReal("Released paths", () => {
     expect(await replicasOf(target)).toBe(2);
   });
 
-  test("F8: a ScaledObject of KEDA that names its target by name alone releases the replicas of a Deployment", async () => {
+  test("a KEDA ScaledObject with only a target name takes over a Deployment's replicas", async () => {
     await serveGuest("ScaledObject");
     const stack = await openTestStack();
     const scaled = guestObject("ScaledObject", "web", { scaleTargetRef: { name: "web" } });
@@ -170,7 +170,7 @@ describeReal("Released paths", () => {
     expect(stack.stack.status.drift).toEqual([]);
   });
 
-  test("F8: where autoscalers may not be listed, what their controller scaled is left alone, a person's scaling is not, and it is said", async () => {
+  test("if autoscalers cannot be listed, only manual scaling is reverted, with a warning", async () => {
     const namespace = await freshNamespace();
     const user = await takeUser({ isAdmin: false });
     await grantAllButAutoscalers(user.name);

@@ -21,7 +21,7 @@ const ROLE: JsonObject = {
   rules: [{ apiGroups: [""], resources: ["configmaps"], verbs: ["get"] }],
 };
 
-/** A kind without a spec, or without a change of it. */
+/** Changes outside an object's spec. */
 const SPECLESS: readonly {
   readonly what: string;
   readonly manifest: JsonObject;
@@ -69,37 +69,40 @@ const SPECLESS: readonly {
 ];
 
 describeReal("Fights over any kind", () => {
-  test.each(SPECLESS)("W3: $what: budget, slow pace, named, over", async (row) => {
-    const fixture = await openFight([row.manifest], { config: BUDGET });
-    const target = targetIn(fixture.stack.namespace, row.manifest);
-    const id = idIn(fixture.stack.namespace, row.manifest);
-    const counts: number[] = [];
-    for (let round = 0; round < 5; round += 1) {
-      const move = { as: "rival", patch: row.patch(round) };
-      counts.push((await changeAndReconcile(fixture, target, move)).writes.length);
-    }
-    expect(counts.map((count) => count > 0)).toEqual([true, true, true, false, false]);
-    // Who took something away leaves no entry.
-    const isRemoval = row.what.endsWith("taken away");
-    expect(briefFights(fixture.stack.stack.status.fights)).toEqual([
-      `${row.path} by ${isRemoval ? "" : "rival"}: 3, contested`,
-    ]);
-    expect(contestOf(fixture.stack.stack.status, id)).toMatch(
-      isRemoval ? /^somebody changed / : /^rival changed /,
-    );
+  test.each(SPECLESS)(
+    "$what: the fight uses up its budget, slows down, is reported and ends",
+    async (row) => {
+      const fixture = await openFight([row.manifest], { config: BUDGET });
+      const target = targetIn(fixture.stack.namespace, row.manifest);
+      const id = idIn(fixture.stack.namespace, row.manifest);
+      const counts: number[] = [];
+      for (let round = 0; round < 5; round += 1) {
+        const move = { as: "rival", patch: row.patch(round) };
+        counts.push((await changeAndReconcile(fixture, target, move)).writes.length);
+      }
+      expect(counts.map((count) => count > 0)).toEqual([true, true, true, false, false]);
+      // A removal leaves no entry in `managedFields`.
+      const isRemoval = row.what.endsWith("taken away");
+      expect(briefFights(fixture.stack.stack.status.fights)).toEqual([
+        `${row.path} by ${isRemoval ? "" : "rival"}: 3, contested`,
+      ]);
+      expect(contestOf(fixture.stack.stack.status, id)).toMatch(
+        isRemoval ? /^somebody changed / : /^rival changed /,
+      );
 
-    fixture.clock.move(MINUTE_MS);
-    expect((await reconcile(fixture, target)).writes.length).toBeGreaterThan(0);
-    fixture.clock.move(10 * MINUTE_MS);
-    const over = await reconcile(fixture, target);
-    expect([over.writes, over.status.inSync, contestOf(over.status, id)]).toEqual([
-      [],
-      true,
-      undefined,
-    ]);
-  });
+      fixture.clock.move(MINUTE_MS);
+      expect((await reconcile(fixture, target)).writes.length).toBeGreaterThan(0);
+      fixture.clock.move(10 * MINUTE_MS);
+      const over = await reconcile(fixture, target);
+      expect([over.writes, over.status.inSync, contestOf(over.status, id)]).toEqual([
+        [],
+        true,
+        undefined,
+      ]);
+    },
+  );
 
-  test("W5: a Service of the core and one of another group, with one name: no cross talk", async () => {
+  test("fights over same-named kinds of different groups are counted separately", async () => {
     const group = `w5-${Date.now().toString(36)}.test.lockstep.dev`;
     const crd = serviceCrd(group);
     onTestFinished(async () => admin().delete(targetOf(crd)));

@@ -30,19 +30,19 @@ async function paint(
   return changeAndReconcile(fixture, target, { as: "painter", patch: { data: { sky: colour } } });
 }
 
-/** The parent tells what the agent knows: it is written once a second at most. */
+/** Waits until the state ConfigMap has the fight. It is written at most once a second. */
 async function untilPersisted({ stack, clock }: FightFixture): Promise<void> {
   const { agentNamespace: namespace, name } = stack;
   const parent = { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };
   clock.move(1_000);
-  await eventually("the parent tells of the fight", async () => {
+  await eventually("the state ConfigMap records the fight", async () => {
     await stack.pass();
     const reported = textAt(await admin().get(parent), "data", "status.json") ?? "";
     return reported.includes('"contested":true');
   });
 }
 
-/** Another process, with the clock of the one before. */
+/** Continues in a new agent with the same clock. */
 async function restart(fixture: FightFixture): Promise<FightFixture> {
   await fixture.stack.stop();
   return {
@@ -52,7 +52,7 @@ async function restart(fixture: FightFixture): Promise<FightFixture> {
 }
 
 describeReal("Fights and restarts", () => {
-  test("W4: a restart in the middle of a fight writes nothing, and count, names and pace go on", async () => {
+  test("a restart during a fight writes nothing, and keeps the count, managers and rate limit", async () => {
     const before = await openFight([COLOURS, CALM]);
     const target = targetIn(before.stack.namespace, COLOURS);
     const id = idIn(before.stack.namespace, COLOURS);
@@ -83,7 +83,7 @@ describeReal("Fights and restarts", () => {
     ]);
   });
 
-  test("W4: a restart after the fight, in a quiet cluster, writes nothing, and the history is there", async () => {
+  test("a restart after a fight writes nothing, and keeps the history", async () => {
     const before = await openFight([COLOURS, CALM]);
     const target = targetIn(before.stack.namespace, COLOURS);
     for (let round = 1; round <= 5; round += 1) {
@@ -101,7 +101,7 @@ describeReal("Fights and restarts", () => {
     expect(briefFights(after.stack.stack.status.fights)).toEqual(["/data/sky by painter: 5"]);
     expect(after.stack.stack.status.objects.map(({ conditions }) => conditions)).toEqual([[], []]);
 
-    // What the first looks told last is told when a second has passed.
+    // The status of the first passes is stored only after a second.
     after.clock.move(1_000);
     await passes(after.stack, 2);
     const quiet = await auditMark();
@@ -111,7 +111,7 @@ describeReal("Fights and restarts", () => {
     expect(asked.filter(({ verb }) => verb !== "watch")).toEqual([]);
   });
 
-  test("W4: a process that only watched while another one fought goes on with its counts", async () => {
+  test("a standby agent continues with the leader's fight counts", async () => {
     const holder = await openFight([COLOURS]);
     const target = targetIn(holder.stack.namespace, COLOURS);
     const watcher: FightFixture = {

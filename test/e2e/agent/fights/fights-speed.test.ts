@@ -27,7 +27,7 @@ describeReal("Fights at any speed", () => {
     { seconds: 15, reverts: [0, 15, 30, 45, 60, 120, 240, 540, 840] },
     { seconds: 60, reverts: [0, 60, 120, 180, 240, 300, 420, 720] },
   ])(
-    "B8: somebody who rewrites every $seconds s is named, and reverted at the stated times",
+    "a manager that writes every $seconds s is named, and reverted on the documented schedule",
     async ({ seconds, reverts }) => {
       const fixture = await openFight([COLOURS]);
       const { stack, clock } = fixture;
@@ -45,11 +45,12 @@ describeReal("Fights at any speed", () => {
             : await reconcile(fixture, target);
         if (round.writes.length > 0) written.push(at);
         if (contestOf(round.status, id) !== undefined) warned += 1;
-        // The warning begins with the first look after the budget was spent, and never blinks.
+        // The warning starts with the first pass after the budget is spent, and stays on.
         const isSpent = at > (reverts[4] ?? 0);
         expect([at, contestOf(round.status, id) !== undefined]).toEqual([at, isSpent]);
       }
-      // A slow revert that falls due between two steps of this test is a step late, and so are those after it.
+      // A revert that falls due between two steps is one step late, which also delays the later
+      // ones.
       for (const [index, at] of written.entries()) {
         const lateBy = at - (reverts[index] ?? 0);
         expect(lateBy).toBeGreaterThanOrEqual(0);
@@ -63,7 +64,7 @@ describeReal("Fights at any speed", () => {
     },
   );
 
-  test("B8: against somebody who rewrites on every write the running agent keeps its budget, is never silent, and writes its parent once a second at most", async () => {
+  test("against an immediate rewriter, the agent keeps its budget, reports the fight, and stores its state at most once a second", async () => {
     const stack = await openTestStack({ config: ["fights: { budget: 3, window: 10s }"] });
     await stack.commit(manifestFiles(COLOURS));
     stack.start();
@@ -86,7 +87,7 @@ describeReal("Fights at any speed", () => {
     }
     // The last three reverts wait for a tenth, a fifth and half of the window. A slow machine only adds to that.
     expect(Date.now() - startMs).toBeGreaterThanOrEqual(950 + 1_950 + 4_950);
-    const status = await stack.until("it is told", ({ fights }) => fights[0]?.contested);
+    const status = await stack.until("it is reported", ({ fights }) => fights[0]?.contested);
     expect(status.fights).toMatchObject([{ path: "/data/sky", managers: ["rival"] }]);
     const seconds = (Date.now() - startMs) / 1_000;
     const parents = await auditSince(mark, {
@@ -96,7 +97,7 @@ describeReal("Fights at any speed", () => {
       isWrite: true,
     });
     expect(parents.length).toBeLessThanOrEqual(seconds + 2);
-    // Left alone, it is as Git says, and the warning ends by itself.
+    // Without further writes, the value is reverted and the warning ends.
     await stack.until(
       "it is over",
       ({ inSync, fights }) => inSync && fights[0]?.contested === false,
@@ -104,7 +105,7 @@ describeReal("Fights at any speed", () => {
     expect(textAt(await admin().get(target), "data", "sky")).toBe("blue");
   });
 
-  test("B8: many writers of a status, and of nothing, are no fight", async () => {
+  test("writes that change no value are not a fight", async () => {
     const fixture = await openFight([COLOURS]);
     const target = targetIn(fixture.stack.namespace, COLOURS);
     for (let round = 0; round < 30; round += 1) {

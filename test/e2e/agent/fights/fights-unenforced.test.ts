@@ -38,7 +38,7 @@ async function paint(fixture: FightFixture, target: Target, rounds: number): Pro
   return (await changeAndReconcile(fixture, target, last)).status;
 }
 
-/** Five reverts, and the field is taken once more. */
+/** Uses up the budget of five reverts, then changes the field once more. */
 async function openContested(): Promise<Contested> {
   const fixture = await openFight([COLOURS]);
   const target = targetIn(fixture.stack.namespace, COLOURS);
@@ -49,7 +49,7 @@ async function openContested(): Promise<Contested> {
   return { ...fixture, target, id };
 }
 
-/** Another process, as after a change of the config. */
+/** Continues in a new agent with another configuration. */
 async function reopen(
   { stack, clock, ...rest }: Contested,
   config: readonly string[],
@@ -57,7 +57,7 @@ async function reopen(
   const { agentNamespace: namespace, name } = stack;
   const parent = { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };
   clock.move(1_000);
-  await eventually("the parent tells of the fight", async () => {
+  await eventually("the state ConfigMap records the fight", async () => {
     await stack.pass();
     return textAt(await admin().get(parent), "data", "status.json")?.includes('"contested":true');
   });
@@ -65,12 +65,12 @@ async function reopen(
   return { ...rest, clock, stack: await openTestStack({ like: stack, clock, config }) };
 }
 
-/** What is told of the fight, and whether the object still says that it is contested. */
+/** The reported fights, and the object's `Contested` condition. */
 function reported(status: StackStatus, id: string): readonly string[] {
   return [...status.fights.map(explainFight), contestOf(status, id) ?? "calm"];
 }
 
-describeReal("Fights that nobody answers any more", () => {
+describeReal("Fights over paths that are no longer enforced", () => {
   test.each([
     [
       "a rule that ignores the path since",
@@ -84,7 +84,7 @@ describeReal("Fights that nobody answers any more", () => {
     ],
     ["mode observe", "mode: observe", "mode observe"],
     ["mode off", "mode: off", "mode off"],
-  ])("W1: %s is told in place of a contest, and the history stays", async (_, config, why) => {
+  ])("%s is reported instead of a contest, and the history stays", async (_, config, why) => {
     const after = await reopen(await openContested(), [config]);
     const status = await passUntil(
       after.stack,
@@ -97,7 +97,7 @@ describeReal("Fights that nobody answers any more", () => {
     expect(status.drift.filter(({ action }) => action === "contested")).toEqual([]);
   });
 
-  test("W1: a skip, and what comes after it", async () => {
+  test("a skip pauses the contest, which resumes afterwards", async () => {
     const fixture = await openContested();
     const { target, id, clock } = fixture;
     await label(target, "lockstep.dev/skip-reconciliation=true");
@@ -115,7 +115,7 @@ describeReal("Fights that nobody answers any more", () => {
     ]);
   });
 
-  test("W1: what Git drops and nobody deletes keeps its history, also over a restart", async () => {
+  test("an orphan that is kept retains its fight history across a restart", async () => {
     const fixture = await openContested();
     await admin().patch(fixture.target, {
       merge: { metadata: { annotations: { "lockstep.dev/prune": "disabled" } } },
@@ -141,7 +141,7 @@ describeReal("Fights that nobody answers any more", () => {
     expect(gone.fights).toEqual([]);
   });
 
-  test("W1: two edits within the budget are listed, and nobody says that they were contested", async () => {
+  test("two edits within the budget are listed but not contested", async () => {
     const fixture = await openFight([COLOURS]);
     const status = await paint(fixture, targetIn(fixture.stack.namespace, COLOURS), 2);
     expect(reported(status, idIn(fixture.stack.namespace, COLOURS))).toEqual([
@@ -150,7 +150,7 @@ describeReal("Fights that nobody answers any more", () => {
     ]);
   });
 
-  test("W4: the one series of Events of a fight goes on over a restart", async () => {
+  test("a fight's Event series continues across a restart", async () => {
     const before = await openContested();
     const { clock, target } = before;
     clock.move(MINUTE_MS);

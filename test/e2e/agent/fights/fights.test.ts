@@ -36,7 +36,7 @@ async function openSky(config: readonly string[] = []): Promise<Sky> {
   return { ...fixture, target: targetIn(namespace, COLOURS), id: idIn(namespace, COLOURS) };
 }
 
-/** Somebody paints the sky in a new colour. */
+/** Changes the colour as another manager. */
 async function paint(sky: Sky, colour: string, as = "painter"): Promise<Round> {
   return changeAndReconcile(sky, sky.target, { as, patch: { data: { sky: colour } } });
 }
@@ -50,7 +50,7 @@ async function spend(sky: Sky): Promise<void> {
   }
 }
 
-/** Takes the field while it is contested: it is left for so many minutes, then taken back. */
+/** Changes the contested field, and checks that it is reverted after this many minutes. */
 async function runSlowRound(
   sky: Sky,
   { colour, minutes }: { readonly colour: string; readonly minutes: number },
@@ -92,7 +92,7 @@ async function eventsOf({ stack }: Sky, reason: string): Promise<readonly string
 }
 
 describeReal("Fights", () => {
-  test("W1: somebody takes a field after each revert: five reverts at once, then after 1, 2 and every 5 minutes; the warning stays until it was quiet", async () => {
+  test("five reverts are immediate, later ones wait 1, 2 and then 5 minutes, and the warning stays until the fight ends", async () => {
     const sky = await openSky();
     const { clock, id, stack } = sky;
     await spend(sky);
@@ -124,7 +124,7 @@ describeReal("Fights", () => {
     );
   });
 
-  test("W1: new names and new paths do not get around it; each manager is named", async () => {
+  test("new manager names and paths do not bypass the budget, and each manager is named", async () => {
     const sky = await openSky(["fights: { budget: 2 }"]);
     const { clock, id } = sky;
     const written: number[] = [];
@@ -136,7 +136,8 @@ describeReal("Fights", () => {
       });
       written.push(writes.length);
     }
-    // The object's bucket holds four times as much as a path's. An addition is a transfer and an apply.
+    // An object's budget is four times a path's. Reverting an addition takes a transfer and an
+    // apply.
     expect(written).toEqual([2, 2, 2, 2, 2, 2, 2, 2, 0, 0, 0, 0]);
     const held = await reconcile(sky, sky.target);
     expect(contestOf(held.status, id)).toMatch(
@@ -150,7 +151,7 @@ describeReal("Fights", () => {
     expect(data).toEqual({ sky: "blue" });
   });
 
-  test("W1: with onBudget: stop reverts end, and begin again once the path was left alone for the window", async () => {
+  test("with onBudget: stop, reverts pause until the path is unchanged for the window", async () => {
     const sky = await openSky(["fights: { onBudget: stop }"]);
     const { clock, id, stack } = sky;
     await spend(sky);
@@ -171,7 +172,7 @@ describeReal("Fights", () => {
     expect((await paint(sky, "red")).writes).toEqual(ONE_WRITE);
   });
 
-  test("W1: with onBudget: stop an image, and a Role, are still taken back", async () => {
+  test("with onBudget: stop, images and Roles are still reverted", async () => {
     const role: JsonObject = {
       apiVersion: "rbac.authorization.k8s.io/v1",
       kind: "Role",
@@ -222,7 +223,7 @@ describeReal("Fights", () => {
     }
   });
 
-  test("W1: another field of the object is taken back at once, and that counts for the contested one; so does a change of Git", async () => {
+  test("a revert of another field or a new commit also reverts the contested field, and counts", async () => {
     const sky = await openSky();
     const { stack, target, clock } = sky;
     await spend(sky);
@@ -251,7 +252,7 @@ describeReal("Fights", () => {
     expect(briefFights(stack.stack.status.fights)).toEqual(["/data/sky by painter: 7, contested"]);
   });
 
-  test("W1: somebody deletes the object again and again: it comes back, more slowly", async () => {
+  test("an object that is deleted repeatedly is recreated at a slower rate", async () => {
     const sky = await openSky(["fights: { budget: 2 }"]);
     const { stack, clock, id } = sky;
     for (let round = 0; round < 2; round += 1) {

@@ -14,7 +14,7 @@ import { deployment, idIn, settings, targetIn } from "../../../support/manifests
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
-/** Somebody who may write annotations, and whose writes are what a webhook answers. */
+/** An allowed manager whose writes trigger the webhook. */
 const TUNER = "tuner";
 const TUNED = [
   `ownership: { allow: [{ manager: ${TUNER}, paths: ['/metadata/annotations'] }] }`,
@@ -25,7 +25,7 @@ const WRITES = 12;
 const REWRITES: readonly {
   readonly what: string;
   readonly data: JsonObject;
-  /** What the webhook makes of it. */
+  /** The data after the webhook has changed it. */
   readonly stored: JsonObject;
 }[] = [
   {
@@ -40,7 +40,7 @@ const REWRITES: readonly {
   },
 ];
 
-/** Writes annotations of the object, each seen by a pass: nothing of it is a fight, and nothing is written. */
+/** Writes annotations, with a pass after each, and checks that there is no fight and no write. */
 async function tune(fixture: FightFixture, manifest: JsonObject): Promise<void> {
   const { namespace } = fixture.stack;
   const id = idIn(namespace, manifest);
@@ -58,7 +58,7 @@ async function tune(fixture: FightFixture, manifest: JsonObject): Promise<void> 
 }
 
 describeReal("Not a fight", () => {
-  test.each(REWRITES)("W2: a webhook that $what: no fight, no loop", async ({ data, stored }) => {
+  test.each(REWRITES)("a webhook that $what causes no fight or loop", async ({ data, stored }) => {
     const { namespace } = await openTestStack();
     await install(namespace, stored);
     const manifest = settings("web", data);
@@ -73,7 +73,7 @@ describeReal("Not a fight", () => {
   });
 
   test.each(REWRITES)(
-    "W2: a webhook that comes later and $what on somebody else's write: no fight, no loop",
+    "a later webhook that $what on a foreign write causes no fight or loop",
     async ({ data, stored }) => {
       const manifest = settings("web", data);
       const fixture = await openFight([manifest], { config: TUNED });
@@ -84,7 +84,7 @@ describeReal("Not a fight", () => {
     },
   );
 
-  test("W2: somebody who fights beside such a webhook is named, and the webhook's field is not", async () => {
+  test("a real fight is reported without the field that a webhook rewrites", async () => {
     const { namespace } = await openTestStack();
     await install(namespace, { interval: "1m" });
     const manifest = settings("web", { interval: "60s", mode: "fast" });
@@ -99,7 +99,7 @@ describeReal("Not a fight", () => {
     ]);
   });
 
-  test("W2: defaults of the server and a status that changes all the time: no fight, no write", async () => {
+  test("server defaults and a constantly changing status cause no fight or write", async () => {
     const web = deployment("web");
     const fixture = await openFight([web], { config: TUNED });
     const { namespace } = fixture.stack;

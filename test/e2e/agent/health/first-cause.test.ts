@@ -12,7 +12,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { blockersOf, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-/** What keeps the new revision from running, and what is said of it. */
+/** Why the new revision cannot run, and the expected reason and message. */
 const ROWS: readonly {
   readonly what: string;
   readonly kind: string;
@@ -49,7 +49,7 @@ const ROWS: readonly {
 
 describeReal("the first cause of a stall", () => {
   test.each(ROWS.map((row) => [row.kind, row.what, row] as const))(
-    "B10: a %s whose new revision %s: Stalled names its new pod and the reason",
+    "a %s whose new revision %s stalls, naming the new pod and the reason",
     async (kind, _, { tag, pod = {}, reason, message }) => {
       const stack = await openStackWithOldPod(kind);
       const { namespace } = stack;
@@ -64,7 +64,7 @@ describeReal("the first cause of a stall", () => {
     },
   );
 
-  test("B10: a Deployment whose new revision a quota refuses: Stalled says so", async () => {
+  test("a Deployment whose new pods exceed a quota stalls with that reason", async () => {
     const stack = await openStackWithOldPod("Deployment");
     const { namespace } = stack;
     const quota = { apiVersion: "v1", kind: "ResourceQuota", namespace, name: "one-pod" };
@@ -85,12 +85,12 @@ describeReal("the first cause of a stall", () => {
     expect(cause?.message).toMatch(/^pods "db-[^"]*" is forbidden: exceeded quota: one-pod/);
     await expectEvent(stack, "Deployment", "FailedCreate");
 
-    // It goes on by itself when the quota does.
+    // The rollout continues once the quota is deleted.
     await admin().delete(quota);
     await passUntil(stack, "it runs", (status) => status.inSync);
   });
 
-  test("B10: the dependent names the cause too, and waits", async () => {
+  test("a dependent waits and names the same cause", async () => {
     const stack = await openStackWithOldPod("Deployment");
     const db = workload("Deployment", { tag: "broken-2.0.0", pod: {} });
     const api = marked(deployment("api"), {
@@ -110,7 +110,10 @@ describeReal("the first cause of a stall", () => {
   });
 });
 
-/** In sync at 1.0.0 with a pod that has begun to crash since: it is not to blame for what comes. */
+/**
+ * A stack in sync at 1.0.0 whose pod has since started to crash. That pod must not be named as the
+ * cause.
+ */
 async function openStackWithOldPod(kind: string): Promise<TestStack> {
   const stack = await openTestStack({ config: ["gates: { progressDeadline: 3s }"] });
   const { namespace } = stack;
@@ -154,7 +157,7 @@ function phaseOf(stack: TestStack, kind: string): string | undefined {
   return stack.object(idOf(stack, kind))?.phase;
 }
 
-/** People who only look at the object see it as well. */
+/** Checks that the cause is also recorded as an Event. */
 async function expectEvent(stack: TestStack, kind: string, reason: string): Promise<void> {
   const { namespace } = stack;
   await eventually("the event is there", async () => {

@@ -18,7 +18,7 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 import { realClock } from "../../../support/time/real-clock.ts";
 
 describeReal("health rules of the config", () => {
-  test("a kind that writes no conditions gates by its own rule, and opens no gate before its rule says ready", async () => {
+  test("a kind without conditions opens gates only when its ready rule holds", async () => {
     const { stack, database, object } = await openDatabase([
       `ready: status.phase == "Ready" && status.replicas >= spec.replicas && !exists(status.error)`,
     ]);
@@ -57,7 +57,7 @@ describeReal("health rules of the config", () => {
     expect(stack.object(idIn(stack.namespace, object({})))?.phase).toBe("Ready");
   });
 
-  test("what a rule calls failed is Stalled at once, holds its dependents, and is looked at again", async () => {
+  test("a failed rule stalls the object at once and holds its dependents until it recovers", async () => {
     const { stack, database, object } = await openDatabase([
       `ready: status.phase == "Ready"`,
       `failed: status.phase == "Broken"`,
@@ -85,7 +85,7 @@ describeReal("health rules of the config", () => {
     await passUntil(stack, "the app is there", ({ writes }) => writes === 2);
   });
 
-  test("without a rule a kind that has never written status opens no gate, and its own health is unknown after a minute", async () => {
+  test("without a rule or a status, a kind opens no gate and its health is unknown after a minute", async () => {
     let aheadMs = 0;
     const clock = { ...realClock, now: () => realClock.now() + aheadMs };
     const { stack, database, object } = await openDatabase([], clock);
@@ -112,7 +112,7 @@ describeReal("health rules of the config", () => {
     expect(stack.object(id)?.conditions).toEqual([]);
   });
 
-  test("a kind with its version at a place of its own gates by that version", async () => {
+  test("a kind with custom version paths gates by that version", async () => {
     const { stack, database, object } = await openDatabase([
       `ready: status.phase == "Ready"`,
       "version: { declared: spec.image.tag, running: status.image }",
@@ -142,7 +142,7 @@ describeReal("health rules of the config", () => {
   });
 });
 
-/** A stack with one custom kind of its own, whose controller is the test. Its schema knows nothing of conditions. */
+/** A stack with its own custom kind, which has no conditions. The test acts as its controller. */
 async function openDatabase(
   rule: readonly string[],
   clock: ClockPort = realClock,

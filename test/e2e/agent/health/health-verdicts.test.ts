@@ -12,8 +12,8 @@ import {
 } from "../../../support/rollout/health-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 
-/** What the real API server and its controllers write, and what the agent makes of it. */
-describeReal("verdicts on objects of the real controllers", () => {
+/** Checks health against the status that the real API server and controllers write. */
+describeReal("Health of objects with real controllers", () => {
   test("volumes and claims: free, bound, released; without a volume", async () => {
     const fixture = await openHealthFixture();
     const volume = clusterWide("v1", "PersistentVolume", {
@@ -57,7 +57,7 @@ describeReal("verdicts on objects of the real controllers", () => {
     );
   });
 
-  test("a budget is ready when its pods are counted, whether or not one may go", async () => {
+  test("a disruption budget is ready once its pods are counted, even if it allows no disruption", async () => {
     const fixture = await openHealthFixture();
     const { namespace } = fixture;
     const budget = fixture.object("policy/v1", "PodDisruptionBudget", {
@@ -74,7 +74,7 @@ describeReal("verdicts on objects of the real controllers", () => {
     expect(await fixture.judge(budget)).toBe("ok");
   });
 
-  test("what the API server calls others by: no Service behind it, no CA put in", async () => {
+  test("APIServices and webhooks without a Service or a CA bundle", async () => {
     const fixture = await openHealthFixture();
     const { namespace, suffix } = fixture;
     const group = `g${suffix}.test.lockstep.dev`;
@@ -106,7 +106,7 @@ describeReal("verdicts on objects of the real controllers", () => {
     expect(await fixture.judge(webhook)).toBe("ok");
   });
 
-  test("a namespace that is going, and a kind whose name another one holds", async () => {
+  test("a terminating namespace, and a CRD with a name conflict", async () => {
     const fixture = await openHealthFixture();
     const { suffix } = fixture;
     const going: JsonObject = {

@@ -8,8 +8,8 @@ import {
   openHealthFixture,
 } from "../../../support/rollout/health-fixture.ts";
 
-/** Workloads as the real controllers roll them, where a status alone would say that they are done. */
-describeReal("verdicts on workloads that leave old pods in place", () => {
+/** The status of these workloads alone would suggest that their rollout is complete. */
+describeReal("Health of workloads that leave old pods in place", () => {
   test("a StatefulSet with a partition is mixed until the partition is gone", async () => {
     const fixture = await openHealthFixture();
     const set = statefulSet(fixture, { replicas: 3 });
@@ -28,7 +28,7 @@ describeReal("verdicts on workloads that leave old pods in place", () => {
     expect(await fixture.judge(set)).toBe("ok");
   });
 
-  test("a StatefulSet with OnDelete is old until somebody deletes its pods", async () => {
+  test("a StatefulSet with OnDelete is rolling out until its old pods are deleted", async () => {
     const fixture = await openHealthFixture();
     const set = statefulSet(fixture, { replicas: 2, updateStrategy: { type: "OnDelete" } });
     await fixture.create(set);
@@ -58,7 +58,7 @@ describeReal("verdicts on workloads that leave old pods in place", () => {
     expect(await podNames(fixture)).toEqual(["x-1", "x-2"]);
   });
 
-  test("a DaemonSet with OnDelete is old until somebody deletes its pods", async () => {
+  test("a DaemonSet with OnDelete is rolling out until its old pods are deleted", async () => {
     const fixture = await openHealthFixture();
     const set = fixture.object("apps/v1", "DaemonSet", {
       ...selected(ONE_POD),

@@ -77,7 +77,7 @@ async function warn(owner: JsonObject, reason: string, message: string): Promise
   });
 }
 
-/** Passes until the status of the object, as JSON, matches. */
+/** Runs passes until the object's status, as JSON, matches. */
 async function until(stack: TestStack, object: JsonObject, text: RegExp): Promise<ObjectStatus> {
   const id = idIn(stack.namespace, object);
   return eventually(`${id} matches ${text.source}`, async () => {

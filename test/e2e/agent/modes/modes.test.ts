@@ -28,7 +28,7 @@ async function colourOf(stack: TestStack, object: JsonObject): Promise<string | 
   return textAt(await admin().get(targetIn(stack.namespace, object)), "data", "colour");
 }
 
-/** `kubectl edit` by a person, seen by the agent's watch. */
+/** Runs `kubectl edit`, and waits until the watch has the change. */
 async function edit(stack: TestStack, object: JsonObject, change: string): Promise<void> {
   const target = targetIn(stack.namespace, object);
   const { code, stderr } = await kubectl(
@@ -61,7 +61,7 @@ function pair(version: string, mode: string): Parameters<TestStack["commit"]>[0]
 }
 
 describeReal("Modes", () => {
-  test("F13: observe writes nothing to any object of the stack, and reports all that it would do", async () => {
+  test("observe writes no object, and reports what it would do", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(SKY, SEA));
     await stack.sync();
@@ -90,14 +90,14 @@ describeReal("Modes", () => {
     ]);
     expect((await writesSince(observer, mark)).map(briefEntry)).toEqual([]);
 
-    // What was there before the switch is handled at the switch.
+    // Switching to enforce handles the earlier differences.
     const enforcer = await openTestStack({ like: stack });
     expect((await enforcer.sync()).inSync).toBe(true);
     expect(await colourOf(enforcer, SKY)).toBe("grey");
     expect(await admin().find(targetIn(stack.namespace, SEA))).toBeUndefined();
   });
 
-  test("F13: an object's annotation and its kind say the mode, the object before the kind before the stack", async () => {
+  test("an object's mode overrides its kind's, which overrides the stack's", async () => {
     const config = ["mode: observe", "modes: [{ kind: ConfigMap, mode: enforce }]"];
     const stack = await openTestStack({ config });
     const web = deployment("web");
@@ -117,7 +117,7 @@ describeReal("Modes", () => {
     expect((await writesSince(stack, mark)).map(briefEntry)).toEqual(["patch configmaps/sky 201"]);
   });
 
-  test("F13: a foreign change made before the annotation goes is handled when it goes", async () => {
+  test("drift under an observe annotation is reverted when the annotation is removed", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(SKY));
     await stack.sync();
@@ -136,7 +136,7 @@ describeReal("Modes", () => {
     expect(await colourOf(stack, SKY)).toBe("blue");
   });
 
-  test("F13: a foreign change made before a running agent gets another configuration is handled then", async () => {
+  test("drift under observe is reverted when a running agent is reconfigured", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(SKY));
     await stack.sync();
@@ -150,7 +150,7 @@ describeReal("Modes", () => {
     await eventually("it is as Git says", async () => (await colourOf(stack, SKY)) === "blue");
   });
 
-  test("F13: create-only makes what is missing; what a user edited is never written again, nor deleted", async () => {
+  test("create-only creates missing objects, and never updates or prunes them", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(withMode(SKY, "create-only"), SEA));
     expect((await stack.sync()).inSync).toBe(true);
@@ -173,7 +173,7 @@ describeReal("Modes", () => {
     expect((await restarted.sync()).orphans).toMatchObject([
       { id, action: "keep", reason: "mode create-only (set by annotation) disables pruning" },
     ]);
-    // Also an agent that never saw it in Git.
+    // This also holds for an agent that never saw the object in Git.
     const later = await openTestStack({ like: stack });
     expect((await later.sync()).orphans).toMatchObject([{ id, action: "keep" }]);
     expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([]);
@@ -184,7 +184,7 @@ describeReal("Modes", () => {
     expect(await colourOf(stack, SKY)).toBe("blue");
   });
 
-  test("F13: off is neither looked at nor written, and says so", async () => {
+  test("an object in mode off is neither checked nor written, and is reported as off", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(SKY, SEA));
     await stack.sync();
@@ -206,7 +206,7 @@ describeReal("Modes", () => {
     expect([status.drift, await colourOf(stack, SKY)]).toEqual([[], "red"]);
   });
 
-  test("F13: an annotation that is no mode is a problem of that object alone", async () => {
+  test("an invalid mode annotation affects only its object", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(withMode(SKY, "obsrve"), SEA));
     const status = await stack.sync();
@@ -219,7 +219,7 @@ describeReal("Modes", () => {
     expect(await colourOf(stack, SEA)).toBe("green");
   });
 
-  test("F13: who depends on an observed target waits for what really runs, and says so", async () => {
+  test("a dependent of an observed target waits for the version that actually runs", async () => {
     const stack = await openTestStack();
     await stack.commit(pair("1.0.0", "enforce"));
     expect((await stack.sync()).inSync).toBe(true);
@@ -234,7 +234,7 @@ describeReal("Modes", () => {
     );
     expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([]);
 
-    // A person rolls it out: then the way is free.
+    // A manual rollout opens the gate.
     await kubectl(["-n", stack.namespace, "set", "image", "deployment/db", "web=web:2.0.0"]);
     await passUntil(stack, "web follows", () => stack.object(web)?.phase === "Ready");
     const live = await admin().get(targetIn(stack.namespace, deployment("web")));

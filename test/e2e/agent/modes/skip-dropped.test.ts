@@ -32,8 +32,8 @@ function pair(version: string): ReturnType<typeof manifestFiles> {
   );
 }
 
-describeReal("Skip, and what Git or others want of it", () => {
-  test("F14: a skipped object that Git drops stays until the skip ends, and then goes", async () => {
+describeReal("Skip with pruning and dependents", () => {
+  test("a skipped object that Git drops is pruned when the skip ends", async () => {
     const stack = await openSky();
     await label(skyIn(stack), `${SKIP}=true`);
     await drop(stack);
@@ -51,7 +51,7 @@ describeReal("Skip, and what Git or others want of it", () => {
     expect(await admin().find(skyIn(stack))).toBeUndefined();
   });
 
-  test("F14: a skip that is denied keeps nothing from being deleted", async () => {
+  test("a skip that is not allowed does not prevent a prune", async () => {
     const stack = await openSky({ config: ["allowSkip: false"] });
     await label(skyIn(stack), `${SKIP}=true`);
     await drop(stack);
@@ -59,7 +59,7 @@ describeReal("Skip, and what Git or others want of it", () => {
     expect(await admin().find(skyIn(stack))).toBeUndefined();
   });
 
-  test("F14: a dropped object goes when skip-until is over, without any event", async () => {
+  test("a timer prunes a dropped object when skip-until expires", async () => {
     const clock = movableClock();
     const stack = await openSky({ clock, config: ['schedule: "0 0 1 1 *"'] });
     const until = inSeconds(600);
@@ -73,7 +73,7 @@ describeReal("Skip, and what Git or others want of it", () => {
     expect(await admin().find(skyIn(stack))).toBeUndefined();
   });
 
-  test("F14: who depends on a skipped target waits, and says who has it skipped", async () => {
+  test("a dependent of a skipped target waits, and names the manager that set the skip", async () => {
     const stack = await openTestStack();
     await stack.commit(pair("1.0.0"));
     await stack.sync();

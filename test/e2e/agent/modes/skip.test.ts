@@ -30,7 +30,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
 describeReal("Skip", () => {
-  test("F14: a skipped object is never written, and is reported with its drift and who has it skipped", async () => {
+  test("a skipped object is never written, and is reported with its drift and the manager that set the skip", async () => {
     const stack = await openSky();
     await stack.pass();
     await skipAndPaint(stack);
@@ -42,7 +42,7 @@ describeReal("Skip", () => {
     await passes(restarted, 3);
     await readReportBranch(restarted);
 
-    // B9: what is known of it is not asked again.
+    // Later passes send no requests for it.
     const quiet = await auditMark();
     await passes(restarted, 5);
     const asked = await auditSince(quiet, { user: restarted.user.name });
@@ -68,7 +68,7 @@ describeReal("Skip", () => {
     );
   });
 
-  test("F14: the report in the repository and an Event say who has it skipped and until when", async () => {
+  test("the report and an Event name the manager that set the skip, and its end", async () => {
     const stack = await openSky();
     await stack.pass();
     const until = inSeconds(3600);
@@ -93,7 +93,7 @@ describeReal("Skip", () => {
     );
   });
 
-  test("F14: without the label everything goes on at once, by the watch alone", async () => {
+  test("removing the label resumes enforcement through the watch alone", async () => {
     const stack = await openSky({ config: ['schedule: "0 0 1 1 *"'] });
     stack.start();
     await stack.until("it looks", ({ inSync }) => inSync);
@@ -107,7 +107,7 @@ describeReal("Skip", () => {
     expect(colour).toBe("blue");
   });
 
-  test("F14: skip-until ends it by the clock, without any event, and the label stays", async () => {
+  test("a timer ends the skip at skip-until, and the label stays", async () => {
     const clock = movableClock();
     const stack = await openSky({ clock, config: ['schedule: "0 0 1 1 *"'] });
     stack.start();
@@ -128,7 +128,7 @@ describeReal("Skip", () => {
     ]);
   });
 
-  test("F14: an end that is no time does not end it, and is named", async () => {
+  test("an invalid skip-until does not end the skip, and is reported", async () => {
     const stack = await openSky();
     await stack.pass();
     await annotate(skyIn(stack), `${UNTIL}=tomorrow`);
@@ -141,7 +141,7 @@ describeReal("Skip", () => {
     );
   });
 
-  test.each(["yes", "True"])("F14: the value %s skips nothing, and is named", async (value) => {
+  test.each(["yes", "True"])("the value %s skips nothing, and is reported", async (value) => {
     const stack = await openSky();
     await stack.pass();
     await skipAndPaint(stack, `${SKIP}=${value}`);
@@ -153,7 +153,7 @@ describeReal("Skip", () => {
     expect(labelOf(await admin().get(skyIn(stack)), SKIP)).toBe(value);
   });
 
-  test("F14: allowSkip: false denies it, and says so", async () => {
+  test("allowSkip: false ignores the label and reports that", async () => {
     const stack = await openSky({ config: ["allowSkip: false"] });
     await stack.pass();
     await skipAndPaint(stack);
@@ -165,7 +165,7 @@ describeReal("Skip", () => {
     expect(labelOf(await admin().get(skyIn(stack)), SKIP)).toBe("true");
   });
 
-  test("F14: a label that comes between the decision and the write is in time", async () => {
+  test("a label that is set between the decision and the write prevents the write", async () => {
     const people: (() => Promise<void>)[] = [];
     const stack = await openSky({
       wrapCluster: (cluster) =>
@@ -186,7 +186,7 @@ describeReal("Skip", () => {
     expect([await colourOf(stack), skyStatus(stack)?.phase]).toEqual(["blue", "Skipped"]);
   });
 
-  test("F14: a label of one's own means the same once it is in skipLabels", async () => {
+  test("a custom label skips once it is listed in skipLabels", async () => {
     const stack = await openSky();
     await stack.pass();
     await skipAndPaint(stack, "example.org/hands-off=true");

@@ -43,7 +43,7 @@ describeReal("A suspended stack", () => {
     expect(await stack.sync()).toMatchObject({ inSync: true });
   });
 
-  test("a running agent writes nothing of it until it is resumed, and says why", async () => {
+  test("a running agent writes nothing until the stack is resumed, and reports why", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(SKY));
     stack.start();
@@ -67,7 +67,7 @@ describeReal("A suspended stack", () => {
     expect(await colourOf(stack)).toBe("grey");
   });
 
-  test("one that ends by itself goes on then, and a restart remembers it", async () => {
+  test("a timed suspension survives a restart, and ends at its deadline", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(SKY));
     await stack.sync();

@@ -18,8 +18,8 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 const NEWER = "9.2.0";
 
-describeReal("what changes while a gate is shut", () => {
-  test("O20: a second commit during a hold replaces the first one: its change of Kibana is never written", async () => {
+describeReal("Changes while a gate is closed", () => {
+  test("a second commit replaces a held one, whose change is never written", async () => {
     const fixture = await openElasticStack();
     const { stack, es, kibana, apm } = fixture;
     const mark = await auditMark();
@@ -42,7 +42,7 @@ describeReal("what changes while a gate is shut", () => {
     expect(numberAt(await admin().get(kibana), "spec", "count")).toBe(5);
   });
 
-  test("O20: a commit that comes in the middle of a pass ends it: of the old one only the write on its way still arrives", async () => {
+  test("a commit during a pass ends the pass after the write in flight", async () => {
     const names = ["a0", "a1", "a2", "a3", "a4", "a5"];
     let second = "";
     const stack = await openTestStack({
@@ -68,12 +68,12 @@ describeReal("what changes while a gate is shut", () => {
     expect(order.slice(3)).toEqual(["a0 2", "a1 2", "a2 2", "a3 2", "a4 2", "a5 2"]);
   });
 
-  test("O22: a target that is deleted and comes back without status holds its dependents again", async () => {
+  test("a target that is recreated without a status holds its dependents again", async () => {
     const fixture = await openElasticStack();
     const { stack, es, kibana } = fixture;
     await stack.commit(elasticFiles(NEW));
     await fixture.untilApplied("Elasticsearch");
-    // It reports the new version, and is gone and back before the agent has looked.
+    // It reports the new version, and is deleted and recreated before the next pass.
     await rollOut(es);
     const { metadata, spec } = await admin().get(es);
     const mark = await auditMark();
@@ -97,7 +97,7 @@ describeReal("what changes while a gate is shut", () => {
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(NEW);
   });
 
-  test("O22: a target that the agent itself has to make again holds its dependents until it runs", async () => {
+  test("a target that the agent recreates holds its dependents until it runs", async () => {
     const fixture = await openElasticStack();
     const { stack, es, kibana } = fixture;
     const mark = await auditMark();
@@ -127,7 +127,7 @@ function briefWrite(entry: AuditEntry): string {
   return `${entry.resource}/${entry.name} at ${revisionOf(entry)} version ${version}`;
 }
 
-/** The commit whose intent was sent. */
+/** The commit that a write came from. */
 function revisionOf(entry: AuditEntry): string {
   return textAt(entry.body, "metadata", "annotations", "lockstep.dev/revision") ?? "";
 }

@@ -14,7 +14,7 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 const VERSION = { version: "9.1.0" };
 
 describeReal("cycles of references", () => {
-  test("O13: two Agents that order each other are named and not written, nor is what depends on them; the rest goes on", async () => {
+  test("a cycle and its dependents are reported and not written, and other objects proceed", async () => {
     const stack = await openTestStack();
     const mark = await auditMark();
     await stack.commit(
@@ -46,7 +46,7 @@ describeReal("cycles of references", () => {
       expect.stringMatching(/^Agent\/fleet-b Refused wants applied has .*is in a dependency cycle/),
     ]);
 
-    // Taking one reference away is all that is needed.
+    // Removing one reference resolves the cycle.
     await stack.commit(manifestFiles(agent("fleet-a")));
     await rollOutAll(
       stack,
@@ -61,7 +61,7 @@ describeReal("cycles of references", () => {
     ]);
   });
 
-  test("O13: clusters that monitor each other, are each other's remote clusters, or monitor themselves are no cycle", async () => {
+  test("monitoring and remote cluster references form no cycle", async () => {
     const stack = await openTestStack();
     const mark = await auditMark();
     await stack.commit(

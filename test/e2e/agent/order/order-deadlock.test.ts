@@ -18,8 +18,8 @@ import { NEW, OLD } from "../../../support/rollout/elastic-stack.ts";
 import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-describeReal("a circle that what runs closes", () => {
-  test("O13: is told by a preview and by the first pass, nobody of it is written, and the commit that is advised ends it", async () => {
+describeReal("A deadlock caused by running versions", () => {
+  test("is reported by the preview and the first pass, blocks its objects, and ends with the advised commit", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const targets = [
@@ -47,7 +47,7 @@ describeReal("a circle that what runs closes", () => {
     const since = sinceOf(stack, kibana);
     await passes(stack, 3);
     expect(sinceOf(stack, kibana)).toBe(since);
-    // Nobody has to wait for what never comes.
+    // The sync returns instead of waiting for the deadlock.
     expect((await stack.sync()).inSync).toBe(false);
     expect(await writesSince(stack, mark)).toEqual([]);
 
@@ -64,7 +64,7 @@ describeReal("a circle that what runs closes", () => {
     expect(deadlocks(stack.stack.status)).toEqual(new Map());
   });
 
-  test("O17: is not told while one of it is on its way, and is once that is over", async () => {
+  test("is reported only after its objects have finished rolling out", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const es = elasticTarget("Elasticsearch", namespace, "logs");
@@ -80,7 +80,7 @@ describeReal("a circle that what runs closes", () => {
     expect(stack.object(id)?.blockers).toHaveLength(1);
     expect(deadlocks(stack.stack.status)).toEqual(new Map());
     await rollOut(kibana);
-    await passUntil(stack, "it is told", (status) => deadlocks(status).size === 3);
+    await passUntil(stack, "it is reported", (status) => deadlocks(status).size === 3);
   });
 });
 
@@ -95,7 +95,10 @@ function pair(version: string, annotations: JsonObject = {}): readonly JsonObjec
   ];
 }
 
-/** Both go down, Kibana after new settings; by whom each comes: what `lockstep.dev/after` says. */
+/**
+ * Downgrades both objects and adds a ConfigMap. `after` holds their `lockstep.dev/after`
+ * annotations.
+ */
 function lowered(after: { readonly kibana: string; readonly rules?: string }): Files {
   const order = after.rules === undefined ? {} : { "lockstep.dev/after": after.rules };
   return manifestFiles(

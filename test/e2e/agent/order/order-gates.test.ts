@@ -21,7 +21,7 @@ import { blockersOf, passes, passUntil, writesSince } from "../../../support/sta
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 describeReal("gates of a reference", () => {
-  test("O8: a target that says no version, or none that can be read, holds with VersionUnknown, in event and status", async () => {
+  test("a target without a valid version holds with VersionUnknown, in the Event and the status", async () => {
     const fixture = await openElasticStack();
     const { stack, es, kibana } = fixture;
     await stack.commit(elasticFiles(NEW));
@@ -38,7 +38,7 @@ describeReal("gates of a reference", () => {
     expect(silent).toBe(
       `Elasticsearch/logs VersionUnknown wants ${NEW} has status reports no version`,
     );
-    // The pass that saw it has said it.
+    // The same pass records the Event.
     expect(await notesOf(stack, "Kibana")).toContain(
       `waits for Elasticsearch/${stack.namespace}/logs: it has not reported a version yet, ${NEW} wanted (VersionUnknown)`,
     );
@@ -58,7 +58,7 @@ describeReal("gates of a reference", () => {
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(OLD);
   });
 
-  test("O8: unknownVersion allow on the association lets it through and says so", async () => {
+  test("unknownVersion: allow on an association opens the gate and reports that", async () => {
     const association = `{ kind: Kibana.kibana.k8s.elastic.co, field: spec.elasticsearchRef, target: Elasticsearch.elasticsearch.k8s.elastic.co, unknownVersion: allow }`;
     const stack = await openTestStack({ config: [`associations: [${association}]`] });
     const es = elasticTarget("Elasticsearch", stack.namespace, "logs");
@@ -81,7 +81,7 @@ describeReal("gates of a reference", () => {
         `${elasticId("Elasticsearch", stack.namespace, "logs")} (lockstep) is allowed by unknownVersion: status reports no version`,
       );
     });
-    // The association of ApmServer says nothing of the kind.
+    // ApmServer's association does not allow it.
     expect(blockersOf(stack, elasticId("ApmServer", stack.namespace, "traces"))).toContain(
       `Elasticsearch/logs VersionUnknown wants ${OLD} has status reports no version`,
     );
@@ -93,7 +93,7 @@ describeReal("gates of a reference", () => {
     { silent: "b", lagging: "a", refs: ["a", "b"] },
     { silent: "b", lagging: "a", refs: ["b", "a"] },
   ])(
-    "O9: a silent target that is allowed ($silent of $refs) does not hide one that lags",
+    "an allowed target without a version ($silent of $refs) does not hide one that lags",
     async (row) => {
       const stack = await openTestStack({ config: ["gates: { unknownVersion: allow }"] });
       const silent = elasticTarget("Elasticsearch", stack.namespace, row.silent);
@@ -117,7 +117,7 @@ describeReal("gates of a reference", () => {
     },
   );
 
-  test("O9: without leave both are listed, the silent one and the lagging one", async () => {
+  test("by default, both the target without a version and the lagging one are listed", async () => {
     const stack = await openTestStack();
     await admin().create(elasticsearch(stack.namespace, "silent", NEW));
     await admin().create(elasticsearch(stack.namespace, "lagging", NEW));
@@ -135,7 +135,7 @@ describeReal("gates of a reference", () => {
     ]);
   });
 
-  test("O10: a target that is nowhere holds with TargetNotFound, and the running agent goes on by itself when it appears", async () => {
+  test("a missing target holds with TargetNotFound, until the running agent sees it appear", async () => {
     const stack = await openTestStack();
     const mark = await auditMark();
     const kibana = { version: NEW, elasticsearchRef: { name: "logs" } };
@@ -159,7 +159,7 @@ describeReal("gates of a reference", () => {
     );
   });
 
-  test("O11: a target that Git does not have is never written, and its status gates all the same", async () => {
+  test("a target outside Git gates by its status, and is never written", async () => {
     const elsewhere = await freshNamespace();
     const stack = await openTestStack();
     const es = elasticTarget("Elasticsearch", elsewhere, "logs");
@@ -213,7 +213,7 @@ async function notesOf(stack: TestStack, kind: string): Promise<readonly string[
     .map((each) => textAt(each, "note") ?? "");
 }
 
-/** The status as the stack's parent object holds it, for people and tools. */
+/** The status as stored in the state ConfigMap. */
 async function storedStatus({ agentNamespace, name }: TestStack): Promise<string> {
   const parent = { apiVersion: "v1", kind: "ConfigMap", namespace: agentNamespace };
   const stored = await admin().get({ ...parent, name: `lockstep-${name}` });

@@ -13,7 +13,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 const asAdminBecause = "the agent creates the namespace, which install would do for its roles";
 
 describeReal("the first install", () => {
-  test("O18: kinds and namespace come before what needs them, and no dependent before its target says its version", async () => {
+  test("CRDs and the namespace are created first, and dependents wait for their target's version", async () => {
     const stack = await openTestStack({ asAdminBecause });
     const product = makeNewProduct("1.4.0");
     const { database, app, es, kibana } = product;
@@ -28,7 +28,7 @@ describeReal("the first install", () => {
       "databases, db",
     ]);
 
-    // A version in a status that has not seen the object, and a status without a version.
+    // One status has a version but an old generation, and the other has no version.
     await setElasticStatus(admin(), database, { version: "1.4.0", observedGeneration: 0 });
     await setElasticStatus(admin(), es, { health: "green", observedGeneration: 1 });
     await untilSeen(stack, database, es);
@@ -45,7 +45,7 @@ describeReal("the first install", () => {
     await passUntil(stack, "in sync", (status) => status.inSync);
   });
 
-  test("O18: the running agent makes all of it by itself, and asks the server for nothing that is not there yet", async () => {
+  test("a running agent installs everything, and sends no request for a kind or namespace that is still missing", async () => {
     const stack = await openTestStack({ asAdminBecause });
     const product = makeNewProduct("1.4.0");
     const mark = await auditMark();
@@ -73,7 +73,7 @@ describeReal("the first install", () => {
   });
 });
 
-/** Which of these pairs were both made, or said by the operator, in this order: `namespace, db`. */
+/** The pairs of objects that were written in this order, such as `namespace, db`. */
 async function createdBefore(mark: number, product: NewProduct): Promise<readonly string[]> {
   const written = await auditSince(mark, { isWrite: true });
   const names: Readonly<Record<string, string>> = {

@@ -21,7 +21,7 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 const LEASE = { timeoutMs: 60_000 };
 
 describeReal("an agent that is killed", () => {
-  test("O21: SIGKILL between the tiers: the next agent goes on where it was, nothing is written twice or out of order", async () => {
+  test("after a kill between tiers, the next agent continues without repeated or misordered writes", async () => {
     const stack = await openTestStack();
     const fixture = viewElasticStack(stack);
     const { es, kibana, apm } = fixture;
@@ -36,7 +36,7 @@ describeReal("an agent that is killed", () => {
     await stack.commit(elasticFiles(NEW));
     await untilVersion(es, NEW, first);
     await first.kill();
-    // Elasticsearch gets ready while nobody looks.
+    // Elasticsearch becomes ready while no agent runs.
     await rollOut(es);
 
     const second = await startAgent(stack);
@@ -69,7 +69,7 @@ describeReal("an agent that is killed", () => {
     ]);
   }, 120_000);
 
-  test("O21: SIGKILL in the middle of a tier: the next agent makes the rest, in order, and nothing a second time", async () => {
+  test("after a kill within a tier, the next agent writes the rest once, in order", async () => {
     const stack = await openTestStack();
     const names = Array.from({ length: 200 }, (_, index) => `a${String(index).padStart(3, "0")}`);
     await stack.commit(settingsInOrder(names, "first"));
@@ -99,7 +99,7 @@ async function untilVersion(target: Target, version: string, agent: KillableAgen
   );
 }
 
-/** Without receipts, a restarted agent asks by one dry run for each object whether it is as it left it. */
+/** Without receipts, a restarted agent verifies each object with a dry run. */
 async function untilDryRunsSent(
   { namespace, user }: TestStack,
   mark: number,

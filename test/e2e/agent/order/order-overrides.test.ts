@@ -17,15 +17,15 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 const AFTER = "lockstep.dev/after";
 const REF = { elasticsearchRef: { name: "logs" } };
 
-describeReal("an order that the user writes", () => {
-  test("O14: Kibana that comes after Logstash by annotation waits for both of its targets", async () => {
+describeReal("User-defined order", () => {
+  test("Kibana with an annotation for Logstash waits for both targets", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const wanted = ["logs", "pipe", "ui"];
     expect(await orderOf(stack, kibanaAfterLogstash(OLD))).toEqual(wanted);
     expect(await orderOf(stack, kibanaAfterLogstash(NEW))).toEqual(wanted);
 
-    // While Elasticsearch is through and Logstash is not, only Logstash is named.
+    // The status names both targets.
     await stack.commit(kibanaAfterLogstash("9.2.0"));
     const id = elasticId("Kibana", namespace, "ui");
     await passUntil(stack, "both are waited for", () => blockersOf(stack, id).length === 2);
@@ -35,14 +35,14 @@ describeReal("an order that the user writes", () => {
     ]);
   });
 
-  test("O14: an edge of the user against a built-in one replaces it: Elasticsearch after Kibana", async () => {
+  test("a user-defined edge replaces an opposite built-in one", async () => {
     const stack = await openTestStack();
     expect(await orderOf(stack, esAfterKibana(OLD))).toEqual(["ui", "logs"]);
     expect(await orderOf(stack, esAfterKibana(NEW))).toEqual(["ui", "logs"]);
     expect(stack.stack.status.cycles).toEqual([]);
   });
 
-  test("O14: @none switches a built-in edge off: nobody waits", async () => {
+  test("@none disables a built-in edge", async () => {
     const stack = await openTestStack();
     const annotations = { [AFTER]: "Elasticsearch.elasticsearch.k8s.elastic.co/logs@none" };
     const mark = await auditMark();
@@ -59,7 +59,7 @@ describeReal("an order that the user writes", () => {
     ]);
   });
 
-  test("O14: two edges of users that contradict each other are a cycle: named with their origins, neither is written", async () => {
+  test("contradicting user-defined edges are reported as a cycle with their origins, and neither object is written", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const a = after("a", "ConfigMap/b");
@@ -101,7 +101,7 @@ function after(name: string, target: string): JsonObject {
   return settings(name, { a: "1" }, { annotations: { [AFTER]: target } });
 }
 
-/** Commits, lets the operator roll out whatever is there until all is in sync, and tells in which order it was written. */
+/** Commits, rolls out until the stack is in sync, and returns the order of the writes. */
 async function orderOf(stack: TestStack, files: Files): Promise<readonly string[]> {
   const mark = await auditMark();
   await stack.commit(files);

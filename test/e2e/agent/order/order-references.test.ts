@@ -19,7 +19,10 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 
 const SELECTOR = { matchLabels: { part: "of-it" } };
 
-/** Each reference field of the catalogue: the field, what it may name, and whether it orders (`gate`) or only informs. */
+/**
+ * Each reference field of the catalogue, its target kind, and whether it gates or is only
+ * informational.
+ */
 const ROWS: readonly {
   readonly kind: ElasticKind;
   readonly field: string;
@@ -83,7 +86,7 @@ const ROWS: readonly {
 ];
 
 describeReal("edges from references", () => {
-  test("O1: every reference field makes exactly its own edge, in the namespace of the dependent", async () => {
+  test("every reference field makes exactly one edge, in the dependent's namespace", async () => {
     const stack = await openTestStack();
     const found: string[] = [];
     const wanted: string[] = [];
@@ -100,7 +103,7 @@ describeReal("edges from references", () => {
     expect(found).toEqual(wanted);
   });
 
-  test("O1: a namespace that is written counts, the same target twice is one edge, a Secret is no object of the stack", async () => {
+  test("an explicit namespace is used, duplicate targets make one edge, and a Secret makes none", async () => {
     const stack = await openTestStack();
     const found: string[][] = [];
     const refs: readonly JsonObject[] = [
@@ -135,7 +138,7 @@ describeReal("edges from references", () => {
     ]);
   });
 
-  test("O1: on the server the dependents of ordering references wait for exactly their target, those of others do not", async () => {
+  test("only gating references make a dependent wait, and only for its own target", async () => {
     const stack = await openTestStack();
     const mark = await auditMark();
     const objects = ROWS.flatMap(({ kind, field, target, written }, index) => [

@@ -14,7 +14,7 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 const VERSION = { version: "9.1.0" };
 
-/** References that contradict themselves, each with what is said of it. */
+/** Contradictory references, each with its expected message. */
 const ROWS: readonly { readonly ref: JsonObject; readonly said: string }[] = [
   { ref: { name: "logs", secretName: "outside" }, said: "secretName is set together with name" },
   {
@@ -33,13 +33,13 @@ const ROWS: readonly { readonly ref: JsonObject; readonly said: string }[] = [
   },
 ];
 
-/** A message says last what was expected. */
+/** Strips the advice at the end of a message. */
 function withoutAdvice(message: string): string | undefined {
   return message.split("; expected ")[0];
 }
 
 describeReal("references that contradict themselves", () => {
-  test("O2: such an object and what depends on it are never asked to be written, with file and path named; the rest goes on", async () => {
+  test("the object and its dependents are not written, the error names the file and path, and others proceed", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const mark = await auditMark();
@@ -93,7 +93,7 @@ describeReal("references that contradict themselves", () => {
     );
   });
 
-  test("O2: one that runs already is left as it is, and goes on when the reference is mended", async () => {
+  test("a running object is left unchanged until its reference is fixed", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const es = elasticObject("Elasticsearch", { name: "logs" }, VERSION);

@@ -16,7 +16,9 @@ import { blockersOf, passes, passUntil } from "../../../support/stack/follow-sta
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-/** How a workload rolls, and how many pods of it are to go before its dependent may. */
+/**
+ * Rollout strategies, and the number of old pods that must stop before the dependent is written.
+ */
 const ROLLS: readonly {
   readonly what: string;
   readonly kind: Kind;
@@ -45,7 +47,7 @@ const BEHIND = "wants 2.0.0 has 1.0.0";
 
 describeReal("the order of workloads of each kind", () => {
   test.each(ROLLS.map((row) => [row.what, row] as const))(
-    "B1: %s: its dependent is written when the last old pod is gone",
+    "%s: its dependent is written after the last old pod is gone",
     async (_, { kind, spec, pods }) => {
       const stack = await openTestStack();
       await stack.commit(manifestFiles(db(kind, "1.0.0", spec), api(kind, "1.0.0")));
@@ -63,7 +65,7 @@ describeReal("the order of workloads of each kind", () => {
     },
   );
 
-  test("B1: a partition keeps pods of the old version, and the gate shut, until it is lifted", async () => {
+  test("a partition keeps the gate closed until it is lifted", async () => {
     const stack = await openTestStack();
     await stack.commit(partitioned("1.0.0", 1));
     await passUntil(stack, "both run", ({ inSync }) => inSync);
@@ -79,7 +81,7 @@ describeReal("the order of workloads of each kind", () => {
   });
 
   test.each(["StatefulSet", "DaemonSet"] as const)(
-    "B1: a %s with OnDelete keeps the gate shut until somebody has deleted its old pods",
+    "a %s with OnDelete keeps the gate closed until its old pods are deleted",
     async (kind) => {
       const stack = await openTestStack();
       const spec = { updateStrategy: { type: "OnDelete" } };
@@ -101,7 +103,7 @@ describeReal("the order of workloads of each kind", () => {
     },
   );
 
-  test("B1: a paused Deployment never opens the gate, and it is said that it is paused", async () => {
+  test("a paused Deployment keeps the gate closed, and is reported as paused", async () => {
     const stack = await openTestStack();
     await stack.commit(pausable("1.0.0", false));
     await passUntil(stack, "both run", ({ inSync }) => inSync);
@@ -111,7 +113,7 @@ describeReal("the order of workloads of each kind", () => {
     await passes(stack, 5);
     expect(blockersOf(stack, apiId(stack))).toEqual([`Deployment/db VersionBehind ${BEHIND}`]);
 
-    // Paused at the new version with all pods of it: what is waited for is the rollout itself.
+    // All pods run the new version, so the gate waits only for the paused rollout.
     await stack.commit(pausable("2.0.0", false));
     await passUntil(stack, "both run the next", ({ inSync }) => inSync);
     await stack.commit(pausable("2.0.0", true, { note: "another" }));
@@ -121,7 +123,7 @@ describeReal("the order of workloads of each kind", () => {
     expect(blockersOf(stack, apiId(stack))).toEqual([why]);
   });
 
-  test("B1: a target whose live spec was lowered does not count at the version that its pods still run", async () => {
+  test("a target whose live spec was downgraded does not count at its pods' higher version", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const target = targetIn(namespace, db("Deployment", "2.0.0", {}));
@@ -154,7 +156,7 @@ function partitioned(version: string, partition: number): Files {
   return manifestFiles(db("StatefulSet", version, spec), api("StatefulSet", version));
 }
 
-/** api with labels of its own, so that it can have another change than its version. */
+/** `labels` gives `api` a change that is not a version change. */
 function pausable(version: string, paused: boolean, labels: JsonObject = {}): Files {
   const dependent = marked(api("Deployment", version), { labels });
   return manifestFiles(db("Deployment", version, { paused }), dependent);

@@ -12,7 +12,7 @@ import { blockersOf, passes, passUntil } from "../../../support/stack/follow-sta
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 describeReal("the order of workloads that roll", () => {
-  test("B1: api is not upgraded while a pod of the old db lives, not even one that is only terminating", async () => {
+  test("api is not upgraded while an old db pod exists, even a terminating one", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(workload("db", "1.0.0"), apiAfterDb("1.0.0")));
     stack.start();
@@ -41,7 +41,7 @@ describeReal("the order of workloads that roll", () => {
     ]);
   });
 
-  test("B1: a db that never gets ready at its new version holds api, and says so", async () => {
+  test("a db that never becomes ready holds api, and the status reports that", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(workload("db", "1.0.0"), apiAfterDb("1.0.0")));
     await passUntil(stack, "both run", (status) => status.inSync);

@@ -24,7 +24,7 @@ function dependent(version: string): Files {
 }
 
 describeReal("lockstep edges between two stacks of one agent", () => {
-  test("O17: a target is not lowered below what a dependent of another stack runs", async () => {
+  test("a target is not downgraded below a dependent in another stack", async () => {
     const family = await makeFamily();
     const first = await openFirst(family);
     const second = await openSecond(family, first);

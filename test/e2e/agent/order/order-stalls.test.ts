@@ -34,8 +34,8 @@ import { movableClock } from "../../../support/time/movable-clock.ts";
 const DEADLINE_MS = 60_000;
 const CONFIG = ["gates: { progressDeadline: 60s }"];
 
-describeReal("an upgrade that stands still", () => {
-  test("O16: it stalls with the first cause; its dependents show that and do not stall; what does not depend on it goes on", async () => {
+describeReal("A stalled upgrade", () => {
+  test("the object stalls with the first cause, its dependents show that cause without stalling, and others proceed", async () => {
     const clock = movableClock();
     const stack = await openTestStack({ config: CONFIG, clock });
     const { namespace } = stack;
@@ -67,23 +67,23 @@ describeReal("an upgrade that stands still", () => {
     expect(blockersOf(stack, web)).toEqual([
       expect.stringMatching(/^Deployment\/api \S+ wants 2.0.0 has 1.0.0/),
     ]);
-    // Each is written once: a stall is looked at again, and nothing is sent again.
+    // A stalled object is rechecked, but not written again.
     const written = (await writesSince(stack, mark)).map(({ name }) => name);
     expect(written.toSorted()).toEqual(["db", "notes", "on-other", "other"]);
 
-    // Drift elsewhere is still taken back.
+    // Drift in other objects is still reverted.
     const notes = targetIn(namespace, settings("notes", {}));
     await admin().patch(notes, { merge: { data: { extra: "x" } } }, { as: "kubectl-edit" });
     await untilSeen(stack, notes);
     await passes(stack, 2);
     expect((await admin().get(notes))["data"]).toEqual({ version: "2.0.0" });
 
-    // Mended in Git, all of it goes on.
+    // A fix in Git resumes the rollout.
     await stack.commit(files("2.0.1", "2.0.0"));
     await passUntil(stack, "all run", (status) => status.inSync);
   });
 
-  test("O16: a stall is not final: what gets on after it is rolled out, with nothing sent again", async () => {
+  test("a stalled rollout that resumes completes without another write", async () => {
     const clock = movableClock();
     const stack = await openTestStack({ config: CONFIG, clock });
     await stack.commit(elasticFiles(OLD));
@@ -113,7 +113,7 @@ describeReal("an upgrade that stands still", () => {
     expect((await writesSince(stack, mark)).map(({ name }) => name)).toEqual(["ui"]);
   });
 
-  test("O16: an operator that gets on slowly, for three deadlines and more, never stalls", async () => {
+  test("an operator that makes slow progress for several deadlines does not stall", async () => {
     const clock = movableClock();
     const stack = await openTestStack({ config: CONFIG, clock });
     await stack.commit(elasticFiles(OLD));
@@ -146,7 +146,7 @@ describeReal("an upgrade that stands still", () => {
     expect(stack.object(es)?.phase).toBe("Stalled");
   });
 
-  test("O16: a Deployment whose pods get ready one by one, each just within the deadline, never stalls", async () => {
+  test("a Deployment whose pods each become ready just within the deadline does not stall", async () => {
     const clock = movableClock();
     const stack = await openTestStack({ config: CONFIG, clock });
     const { namespace } = stack;
@@ -173,7 +173,7 @@ describeReal("an upgrade that stands still", () => {
   });
 });
 
-/** A chain of three behind db, and two branches that have nothing to do with it. */
+/** A chain of three objects that starts at `db`, and two independent branches. */
 function files(dbTag: string, version: string): ReturnType<typeof manifestFiles> {
   return manifestFiles(
     workload("db", dbTag),
@@ -190,7 +190,9 @@ interface Size {
   readonly isSlow?: boolean;
 }
 
-/** No old pod goes before a new one is ready. Kubernetes' own deadline is far away. */
+/**
+ * An old pod stops only after a new one is ready. Kubernetes' own progress deadline is not reached.
+ */
 function workload(
   name: string,
   tag: string,
@@ -225,7 +227,7 @@ function isNewAndNotReady(pod: JsonObject): boolean {
   return imageOf(pod) === "db:2.0.0" && isNotReady;
 }
 
-/** The agent has seen the Deployment say that so many pods are updated. */
+/** Waits until the watch shows this many updated pods. */
 async function untilCounted(stack: TestStack, updated: number): Promise<void> {
   const target = targetIn(stack.namespace, deployment("db"));
   await eventually(`${updated} pods are updated`, async () => {

@@ -15,7 +15,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 
 describeReal("the order of tiers", () => {
-  test("O3: an upgrade of all in one commit goes Elasticsearch, Kibana, ApmServer, each when the one before runs the version", async () => {
+  test("one commit upgrades Elasticsearch, Kibana and ApmServer in turn", async () => {
     const fixture = await openElasticStack();
     const { stack, es, kibana, apm } = fixture;
     const mark = await auditMark();
@@ -24,7 +24,7 @@ describeReal("the order of tiers", () => {
     await passes(stack, 5);
     expect(await patchesSince(fixture, mark)).toEqual(["patch elasticsearches/logs 200"]);
 
-    // All that the operator can say but for the version.
+    // The status is healthy and current, but has the old version.
     await rollOut(es, { version: OLD });
     await fixture.untilKibanaHeld("the report is seen", (line) => line.includes("VersionBehind"));
     await passes(stack, 5);
@@ -48,7 +48,7 @@ describeReal("the order of tiers", () => {
     await rollOutAll(stack, [es, kibana, apm]);
   });
 
-  test("O4: another change of the same commit waits with the version: the count of Kibana stays until it is released", async () => {
+  test("another change in the same commit waits with the version change", async () => {
     const fixture = await openElasticStack();
     const { stack, es, kibana } = fixture;
     const before = await admin().get(kibana);
@@ -64,7 +64,7 @@ describeReal("the order of tiers", () => {
     expect([numberAt(after, "spec", "count"), textAt(after, "spec", "version")]).toEqual([3, NEW]);
   });
 
-  test("O5: a new version in a status that has not observed the live generation releases nothing", async () => {
+  test("a new version in a status with an old generation opens no gate", async () => {
     const fixture = await openElasticStack();
     const { stack, es, kibana } = fixture;
     const mark = await auditMark();
@@ -84,7 +84,7 @@ describeReal("the order of tiers", () => {
     await passes(stack, 5);
     expect(await patchesSince(fixture, mark, "kibanas")).toEqual([]);
 
-    // Somebody else bumps the generation, and the operator then reports the one before it.
+    // Another manager bumps the generation, and the operator then reports the previous one.
     const other = await admin().patch(
       es,
       { merge: { metadata: { annotations: { note: "x" } }, spec: { count: 3 } } },
@@ -105,7 +105,7 @@ describeReal("the order of tiers", () => {
     });
   });
 
-  test("O6: an observed generation and green health do not count as a rollout while the version is old", async () => {
+  test("an observed generation and green health open no gate while the version is old", async () => {
     const fixture = await openElasticStack();
     const { stack, es } = fixture;
     const mark = await auditMark();

@@ -42,7 +42,7 @@ async function openTarget(user?: TestUser): Promise<TestStack> {
   return stack;
 }
 
-/** The stack of another agent, in the same namespace: neither knows of the other. */
+/** Opens an unrelated agent's stack in the same namespace. */
 async function openOther({ namespace }: TestStack): Promise<TestStack> {
   return openTestStack({ namespace });
 }
@@ -56,13 +56,13 @@ async function liveVersion({ namespace }: TestStack): Promise<string | undefined
   return textAt(live, "spec", "version");
 }
 
-/** Reads that the stack's agent sent since the mark, watches apart. */
+/** The agent's gets and lists since the mark. */
 async function readsSince({ user }: TestStack, mark: number): Promise<readonly string[]> {
   const entries = await auditSince(mark, { user: user.name });
   return entries.filter(({ verb }) => verb === "list" || verb === "get").map(briefEntry);
 }
 
-/** Somebody who may do all but see Kibanas. @returns how to let them do that, too. */
+/** A user who can do everything except read Kibanas. `widen` grants that too. */
 async function takeNarrowUser(): Promise<{ user: TestUser; widen: () => Promise<unknown> }> {
   const user = await takeUser({ isAdmin: false });
   const apiGroup = "rbac.authorization.k8s.io";
@@ -104,8 +104,8 @@ const GROUPS = [
   "maps.k8s.elastic.co",
 ];
 
-describeReal("versions that go down under dependents of nobody whom the agent knows", () => {
-  test("O17: a target is not lowered below what a dependent in the stack of another agent runs", async () => {
+describeReal("Downgrades with dependents that the agent does not manage", () => {
+  test("a target is not downgraded below a dependent in another agent's stack", async () => {
     const first = await openTarget();
     const second = await openOther(first);
     const ui = elasticTarget("Kibana", first.namespace, "ui");
@@ -121,7 +121,7 @@ describeReal("versions that go down under dependents of nobody whom the agent kn
     await passes(first, 3);
     expect(blockersOf(first, id)).toEqual(held);
 
-    // From now on a watch tells of it.
+    // From now on, a watch tracks the dependent.
     const quiet = await auditMark();
     await passes(first, 3);
     expect(blockersOf(first, id)).toEqual(held);
@@ -139,7 +139,7 @@ describeReal("versions that go down under dependents of nobody whom the agent kn
     expect(await liveVersion(first)).toBe(OLD);
   });
 
-  test("O17: a dependent that somebody made by hand holds its target as well, until it is gone", async () => {
+  test("a manually created dependent holds its target until it is deleted", async () => {
     const stack = await openTarget();
     const { namespace } = stack;
     const ui = elasticTarget("Kibana", namespace, "ui");
@@ -156,7 +156,7 @@ describeReal("versions that go down under dependents of nobody whom the agent kn
     expect(await liveVersion(stack)).toBe(OLD);
   });
 
-  test("O17: the annotation of a member of another agent's stack counts, one that somebody wrote does not", async () => {
+  test("an ordering annotation counts on another stack's member, but not on an unmanaged object", async () => {
     const first = await openTestStack();
     const { namespace } = first;
     await first.commit(manifestFiles(versioned("db", "2.0.0")));
@@ -178,14 +178,14 @@ describeReal("versions that go down under dependents of nobody whom the agent kn
     expect(await first.sync()).toMatchObject({ inSync: true });
   });
 
-  test("O17: while a kind that may depend on it cannot be listed, the target is not lowered, and what helps is said", async () => {
+  test("a target is not downgraded while a dependent kind cannot be listed, and the status gives advice", async () => {
     const { user, widen } = await takeNarrowUser();
     const stack = await openTarget(user);
     const id = elasticId("Elasticsearch", stack.namespace, "logs");
     const mark = await auditMark();
     await stack.commit(target(OLD));
     await passes(stack, 3);
-    // Stacks of other tests may have other kinds that this user does not see either.
+    // Other tests may have added kinds that this user cannot list either.
     expect(blockersOf(stack, id)).toContainEqual(
       expect.stringMatching(
         /^Kibana\/\* Unreadable wants 8.19.2 has its objects cannot be listed \(.+\), so a dependent may still run .+; grant the agent get, list and watch on this kind/,
@@ -197,7 +197,7 @@ describeReal("versions that go down under dependents of nobody whom the agent kn
     expect(await liveVersion(stack)).toBe(OLD);
   });
 
-  test("B9: who depends on what is asked for no write but one that lowers a version", async () => {
+  test("dependents are listed only before a downgrade", async () => {
     const stack = await openTestStack();
     const logs = elasticTarget("Elasticsearch", stack.namespace, "logs");
     await stack.commit(target(OLD));

@@ -42,7 +42,7 @@ function takeOverOf(stack: TestStack): ReturnType<typeof marked> {
   return marked(OTHER, { annotations: { "lockstep.dev/take-over": stack.name } });
 }
 
-/** Each in turn, as two running agents look again and again. */
+/** Alternates passes of the stacks, as if their agents ran side by side. */
 async function passesOf(...stacks: readonly TestStack[]): Promise<void> {
   for (let made = 0; made < 4; made += 1) {
     for (const stack of stacks) {
@@ -58,7 +58,7 @@ function blockersOfShared(stack: TestStack): readonly string[] {
 
 describeReal("One owner", () => {
   test.each(PAIRS)(
-    "B17: $who and one object: the second is held, the rest of it is applied, and nothing flips",
+    "$who want one object: the second is held for that object only, and ownership does not flip",
     async ({ second }) => {
       const first = await openTestStack();
       const target = targetIn(first.namespace, SHARED);
@@ -84,7 +84,7 @@ describeReal("One owner", () => {
   );
 
   test.each(PAIRS)(
-    "B17: $who: a take-over in Git moves the object once, with all its fields",
+    "$who: a take-over in Git moves the object once, with all its fields",
     async ({ second }) => {
       const first = await openTestStack();
       const target = targetIn(first.namespace, SHARED);
@@ -109,7 +109,7 @@ describeReal("One owner", () => {
     },
   );
 
-  test("B17: two agents of one repository that says take over: the object moves once and not back", async () => {
+  test("two agents that share a repository with a take-over move the object only once", async () => {
     const first = await openTestStack();
     await first.commit(manifestFiles(SHARED));
     await first.sync();
@@ -127,7 +127,7 @@ describeReal("One owner", () => {
     expect((await writesSince(later, mark)).map(briefEntry)).toEqual([]);
   });
 
-  test("B17: two stacks that each take over from the other: the object moves once and rests", async () => {
+  test("two stacks that take over from each other move the object only once", async () => {
     const first = await openTestStack();
     const { namespace, agentNamespace, name } = first;
     const later = await openTestStack({ namespace, agentNamespace, name: `${name}-later` });
@@ -146,7 +146,7 @@ describeReal("One owner", () => {
     expect(data).toEqual({ from: "two" });
   });
 
-  test("B17: a copied object, and the Endpoints and EndpointSlices that mirror labels, are nobody's orphans", async () => {
+  test("copied objects, and Endpoints and EndpointSlices that mirror labels, are not orphans", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const slice = {

@@ -55,8 +55,8 @@ async function takeMarksOff(target: Target): Promise<void> {
   await admin().patch(target, { merge }, { as: "evil" });
 }
 
-describeReal("An object whose marks somebody takes off", () => {
-  test("B17: another stack that has it in Git does not take it; its owner puts them back, and nothing flips", async () => {
+describeReal("An object whose ownership labels were removed", () => {
+  test("its owner restores the labels, and another stack does not take it", async () => {
     const { family, first, second, target } = await openBoth();
     await takeMarksOff(target);
     const mark = await auditMark();
@@ -78,7 +78,7 @@ describeReal("An object whose marks somebody takes off", () => {
     expect(await writesSince(second, mark)).toEqual([]);
   });
 
-  test("B17: what its owner let go is anybody's", async () => {
+  test("another stack can take it once its owner has released it", async () => {
     const { first, second, target } = await openBoth();
     await first.stop();
     const leaving = leavingStack(first);

@@ -34,7 +34,7 @@ describeReal("Several foreign managers at once", () => {
     { what: "the allowed one updates", isApply: false },
     { what: "the allowed one applies", isApply: true },
   ])(
-    "F4: three foreign entries in any position are reverted and no allowed entry is lost; $what",
+    "three foreign entries in any position are reverted and the allowed entry stays when $what",
     async ({ isApply }) => {
       const paths = "['/data/kept']";
       const stack = await openTestStack({
@@ -76,7 +76,7 @@ describeReal("Several foreign managers at once", () => {
     },
   );
 
-  test("F5: a writer between our read and our ownership patch makes it a conflict; it is planned again and nobody's ownership is lost", async () => {
+  test("a write before our ownership patch causes a conflict and a new plan, and no ownership is lost", async () => {
     const manifest = settings("web", { mode: "fast" });
     const ran: Target[] = [];
     async function beforePatch(): Promise<void> {
@@ -122,7 +122,7 @@ describeReal("Several foreign managers at once", () => {
     ]);
   });
 
-  test("F5: a writer between our ownership patch and our apply makes the apply a conflict; the addition still goes, and its writer is named", async () => {
+  test("a write between our ownership patch and apply causes a conflict, and is then reverted and attributed", async () => {
     const manifest = settings("web", { mode: "fast" });
     const ran: Target[] = [];
     const stack = await openTestStack({

@@ -76,7 +76,7 @@ function briefDrift({ class: kind, path, live, manager, operation, action }: Dri
 }
 
 describeReal("Foreign field managers", () => {
-  test("F1: a volume with its mount, a label, an annotation and a Secret's key are reported with path, manager, operation and time", async () => {
+  test("added volumes, labels, annotations and Secret keys are reported with path, manager, operation and time", async () => {
     const synced = await openSynced([WEB, LOGIN]);
     const web = targetIn(synced.namespace, WEB);
     const login = targetIn(synced.namespace, LOGIN);
@@ -113,7 +113,7 @@ describeReal("Foreign field managers", () => {
     expect(reported).not.toContain(Buffer.from("hunter2hunter2").toString("base64"));
   });
 
-  test("F2: additions of three managers are gone after one sync, and nothing else of the object has changed", async () => {
+  test("one sync removes the additions of three managers and changes nothing else", async () => {
     const stack = await openSynced([WEB], {
       config: ["ownership: { allow: [{ manager: tuner }, { manager: tuner-update }] }"],
     });
@@ -181,7 +181,7 @@ describeReal("Foreign field managers", () => {
         ),
     },
   ])(
-    "F3: a value of Git that is changed by $how goes back, and the other manager owns it no more",
+    "a value changed by $how is reverted, and the other manager loses ownership",
     async ({ manager, change }) => {
       const stack = await openSynced([WEB]);
       const web = targetIn(stack.namespace, WEB);
@@ -202,7 +202,7 @@ describeReal("Foreign field managers", () => {
     },
   );
 
-  test("F1: defaults that came with a person's own create are no drift when the object is taken over; what the person added is", async () => {
+  test("on take-over, manual additions are drift, but server defaults are not", async () => {
     const stack = await openTestStack();
     const web = service("web");
     const target = targetIn(stack.namespace, web);

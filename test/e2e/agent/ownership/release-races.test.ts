@@ -25,7 +25,7 @@ const STACK = "lockstep.dev/stack";
 
 const asAdminBecause = "lockstep release runs with the credentials of its user";
 
-/** A stack that has synced `sky`, with an entry of somebody who may be there. */
+/** A stack that has synced `sky`, which also has a foreign field. */
 async function openSky(): Promise<{ readonly stack: TestStack; readonly target: Target }> {
   const stack = await openTestStack({ asAdminBecause });
   await stack.commit(manifestFiles(SKY));
@@ -35,7 +35,7 @@ async function openSky(): Promise<{ readonly stack: TestStack; readonly target: 
   return { stack, target };
 }
 
-/** Lets `sky` go while somebody does something once at one moment. */
+/** Releases `sky`, and runs a concurrent write once at the given point. */
 async function releaseSky(
   stack: TestStack,
   point: keyof Interposed,
@@ -57,7 +57,7 @@ async function releaseSky(
   return released;
 }
 
-/** A second writer who has a right to what he writes: by Update, and by Apply beside us. */
+/** Writes the object as two other managers, by Update and by Apply. */
 async function writeAsOthers(target: Target): Promise<void> {
   const { namespace = "" } = target;
   const metadata = { labels: { by: "anna" }, annotations: { seen: "here" } };
@@ -68,7 +68,7 @@ async function writeAsOthers(target: Target): Promise<void> {
 
 describeReal("A second writer between two requests of a release", () => {
   test.each(["beforeRead", "beforePatch", "afterPatch"] as const)(
-    "F15: %s: our entry and marks are gone, no value and nobody else's entry is lost",
+    "%s: our entry and labels are removed, and all values and other entries stay",
     async (point) => {
       const { stack, target } = await openSky();
       const keeper = entryOf(await admin().get(target), "keeper Update");
@@ -96,7 +96,7 @@ describeReal("A second writer between two requests of a release", () => {
     },
   );
 
-  test("F15: somebody takes a mark of ours off: the rest goes", async () => {
+  test("if one of our labels is already removed, the rest is still removed", async () => {
     const { stack, target } = await openSky();
     const released = await releaseSky(stack, "beforePatch", async () =>
       admin().patch(target, { merge: { metadata: { labels: { [STACK]: null } } } }, { as: "anna" }),
@@ -105,7 +105,7 @@ describeReal("A second writer between two requests of a release", () => {
     expect(entriesOf(await admin().get(target))).not.toContain("lockstep Apply");
   });
 
-  test("F15: another stack takes it: it is left alone, and who has it is said", async () => {
+  test("an object that another stack takes meanwhile is left alone, and that stack is named", async () => {
     const { stack, target } = await openSky();
     const { namespace } = stack;
     const labels = { [STACK]: "other", [PART_OF]: "applyset-other-v1" };
@@ -121,14 +121,14 @@ describeReal("A second writer between two requests of a release", () => {
     expect([labelOf(after, STACK), labelOf(after, PART_OF)]).toEqual(Object.values(labels));
   });
 
-  test("F15: it is deleted meanwhile: that is fine, and it is not made again", async () => {
+  test("an object that is deleted meanwhile is not recreated", async () => {
     const { stack, target } = await openSky();
     const released = await releaseSky(stack, "beforePatch", async () => admin().delete(target));
     expect(released.outcome).toBe("gone");
     expect(await admin().find(target)).toBeUndefined();
   });
 
-  test("F15: somebody makes it anew meanwhile: his is left as it is", async () => {
+  test("an object that is recreated meanwhile is left unchanged", async () => {
     const { stack, target } = await openSky();
     const { namespace } = stack;
     const made: JsonObject[] = [];
@@ -141,7 +141,7 @@ describeReal("A second writer between two requests of a release", () => {
     expect([await admin().get(target)]).toEqual(made);
   });
 
-  test("F15: somebody writes it faster than it can be let go: nothing is changed, and it says what to do", async () => {
+  test("an object under constant writes is left unchanged, with advice", async () => {
     const { stack, target } = await openSky();
     const before = await admin().get(target);
     let count = 0;
@@ -164,7 +164,7 @@ describeReal("A second writer between two requests of a release", () => {
     expect(await admin().find(stateConfigMapOf(stack))).toBeDefined();
   });
 
-  test("F15: a webhook puts our marks back in the same request: it is refused, and named as such", async () => {
+  test("a webhook that restores our labels is reported as the cause of the failure", async () => {
     const { stack, target } = await openSky();
     const value = labelOf(await admin().get(target), PART_OF) ?? "";
     await installWebhook({
@@ -181,8 +181,8 @@ describeReal("A second writer between two requests of a release", () => {
   });
 });
 
-describeReal("What a stack leaves in the agent's namespace", () => {
-  test("F15: the parents of its present and earlier names and its Lease go, what others have under such names stays", async () => {
+describeReal("Cleanup of the agent's namespace", () => {
+  test("the Lease and the state ConfigMaps of current and earlier names are deleted, but foreign objects with those names stay", async () => {
     const before = await openTestStack({ asAdminBecause });
     await before.commit(manifestFiles(SKY));
     await before.sync();
@@ -214,7 +214,7 @@ describeReal("What a stack leaves in the agent's namespace", () => {
     expect(await leasesOf(namespace)).toEqual([]);
   });
 
-  test("F15: a parent that is written meanwhile goes all the same; a Lease that somebody else holds stays", async () => {
+  test("a state ConfigMap that is written meanwhile is still deleted, and a Lease with another holder stays", async () => {
     const { stack } = await openSky();
     const { agentNamespace: namespace, name } = stack;
     const apiVersion = "coordination.k8s.io/v1";
@@ -234,7 +234,7 @@ describeReal("What a stack leaves in the agent's namespace", () => {
     });
     expect(left).toMatchObject({ objects: [{ outcome: "released" }], isUnknown: false });
     expect(isDone).toBe(true);
-    await eventually("the parent is gone", async () =>
+    await eventually("the state ConfigMap is gone", async () =>
       (await admin().find(stateConfigMapOf(stack))) === undefined ? true : undefined,
     );
     expect(await leasesOf(namespace)).toEqual([`lockstep-${name}`]);

@@ -30,7 +30,7 @@ const GIT = [SKY, WEB, SERVICE, DB];
 /** As the tool installed it: Git has dropped `old` since. */
 const INSTALLED = [WEB, DB, SERVICE, settings("sky", { colour: "blue", cloud: "white", old: "x" })];
 
-/** The uids of what a restart would replace or add to. */
+/** The uids of pods, ReplicaSets and revisions, which a restart would change. */
 async function running(namespace: string): Promise<readonly string[]> {
   const kinds = [
     { apiVersion: "v1", kind: "Pod" },
@@ -47,14 +47,14 @@ function keysOf(object: JsonObject): readonly string[] {
   );
 }
 
-/** What is told of another agent. */
+/** The message of the `OtherAgent` condition. */
 function agentIn({ conditions }: ObjectStatus): string {
   return conditions.find(({ type }) => type === "OtherAgent")?.message ?? "";
 }
 
 describeReal("Taking over", () => {
   test.each(EARLIER_TOOLS)(
-    "B20: from $name: the plan says it, no pod restarts, the tool's marks go, and so does what Git drops",
+    "from $name: the plan reports it, no pod restarts, and the tool's marks and dropped fields are removed",
     async ({ agent, manager, marks, ...tool }) => {
       const namespace = await freshNamespace();
       for (const manifest of INSTALLED) {
@@ -76,7 +76,7 @@ describeReal("Taking over", () => {
         false,
       ]);
       const reported = plan.objects.map(agentIn);
-      // None for a tool that does nothing by itself.
+      // A tool that does not reconcile by itself gets no condition.
       expect(reported.map((each) => each.split(" manages ")[0])).toEqual(GIT.map(() => agent));
 
       const synced = await stack.sync();
@@ -100,7 +100,7 @@ describeReal("Taking over", () => {
     },
   );
 
-  test("B20: the plan says when a take-over would replace pods, and the sync then does", async () => {
+  test("the plan predicts when a take-over replaces pods", async () => {
     const namespace = await freshNamespace();
     const [tool] = EARLIER_TOOLS;
     await tool?.install(namespace, WEB);
@@ -120,7 +120,7 @@ describeReal("Taking over", () => {
     expect(await running(namespace)).not.toEqual(before);
   });
 
-  test("B20: another agent that still runs is named, with the command that ends it, as long as its marks come back", async () => {
+  test("another agent is named, with the command that stops it, while its marks keep returning", async () => {
     const namespace = await freshNamespace();
     const flux = EARLIER_TOOLS.find(({ manager }) => manager === "kustomize-controller");
     await flux?.install(namespace, SKY);

@@ -17,7 +17,7 @@ import {
 import { widgetDefinition } from "../../../support/manifests/widget-definition.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
-/** What the server gives a Service, and what a person wrote of it and Git did not take over. */
+/** Fields that were set by hand and that Git does not have. */
 const DROPPED = { externalIPs: ["192.0.2.1"], sessionAffinity: "ClientIP" };
 
 /** A CRD whose `singular`, `listKind` and conversion the server fills in. */
@@ -34,7 +34,7 @@ function widgetsOf(group: string, names: JsonObject): JsonObject {
   };
 }
 
-describeReal("The first sync of what a person made", () => {
+describeReal("The first sync of a manually created object", () => {
   test.each([
     {
       how: "kubectl apply",
@@ -61,7 +61,7 @@ describeReal("The first sync of what a person made", () => {
       },
     },
   ])(
-    "A4: a field that is dropped from Git between $how and our first sync goes with it; what the server allocated stays",
+    "a field set by $how that Git lacks is removed, and server-allocated values stay",
     async ({ make }) => {
       const stack = await openTestStack();
       const web = service("web", { type: "NodePort" });
@@ -86,7 +86,7 @@ describeReal("The first sync of what a person made", () => {
     },
   );
 
-  test("A4: of a kind that cannot be tried under another name what kubectl was given goes, defaults are no drift", async () => {
+  test("for a kind that cannot be dry-run under another name, kubectl's fields are removed and defaults are not drift", async () => {
     const stack = await openTestStack();
     const group = `${stack.namespace}.example.com`;
     const body = widgetsOf(group, { shortNames: ["wd"] });

@@ -26,12 +26,15 @@ import { briefCase, drawCase, type FuzzCase } from "../../../support/transfer/dr
 import { GROUP, groupSeeds } from "../../../support/transfer/fuzz-seeds.ts";
 
 const CONCURRENCY = 8;
-/** For a start, and against races: a reset list costs one pass more, for the server has to record anew who owns what. */
+/**
+ * Allows for races and for reset `managedFields`, which need an extra pass while the server records
+ * ownership again.
+ */
 const PASSES_MAX = 4;
 
 describeReal("the transfer, from every starting state", () => {
   test.concurrent.for(groupSeeds())(
-    "B7: what Git drops is gone and nothing else is, from random starting states (seeds %j)",
+    "exactly the dropped fields are removed from random starting states (seeds %j)",
     { timeout: 240_000 },
     async (seeds, { onTestFinished, expect }) => {
       await defineKinds();
@@ -49,7 +52,10 @@ describeReal("the transfer, from every starting state", () => {
   );
 });
 
-/** Groups take turns; a single seed is one of those that are seen. */
+/**
+ * Whether the agent reconciles between the foreign writes and the last commit. Groups alternate,
+ * and a single seed always does.
+ */
 function isSeen([first = 0, second]: readonly number[]): boolean {
   return second === undefined || Math.floor(first / GROUP) % 2 === 0;
 }
@@ -96,19 +102,20 @@ async function runCases(
 }
 
 /**
- * Of an object that nobody owns anything of nothing can be moved to us: the list was reset, or a proxy does not show it, and whoever
- * writes one would take the entries of all others away. The first apply makes the server record `before-first-apply`, from which the
- * next pass takes what Git dropped.
+ * Ownership cannot be transferred while `managedFields` is empty: it was reset or a proxy hides it,
+ * and writing it would erase all other entries. The first apply makes the server record
+ * `before-first-apply`, from which the next pass removes what Git dropped.
  *
- * @see https://github.com/kubernetes/kubernetes/blob/v1.34.0/staging/src/k8s.io/apimachinery/pkg/util/managedfields/internal/skipnonapplied.go
+ * @see
+ * https://github.com/kubernetes/kubernetes/blob/v1.34.0/staging/src/k8s.io/apimachinery/pkg/util/managedfields/internal/skipnonapplied.go
  */
 function hasNoOwnership(before: JsonObject): boolean {
   return entriesOf(before).length === 0;
 }
 
 /**
- * One pass takes away what Git drops. But where somebody wrote the object meanwhile, as the controller of autoscalers does of
- * itself, the server refuses what was decided before that (409), and the next pass decides anew.
+ * One pass must remove what Git drops, unless a concurrent write, such as the autoscaler
+ * controller's, causes a 409.
  */
 async function dropInOnePass(
   stack: TestStack,
@@ -134,7 +141,7 @@ async function readAll(targets: readonly Target[]): Promise<readonly JsonObject[
   return Promise.all(targets.map(async (target) => admin().get(target)));
 }
 
-/** What the server makes of Git's last word where nobody else ever wrote: its own defaults stand there, too. */
+/** A dry-run create of the last manifest, which shows the server's defaults. */
 async function cleanOf(last: JsonObject, namespace: string): Promise<JsonObject> {
   const metadata = { ...objectAt(last, "metadata"), namespace };
   const name = `${textAt(last, "metadata", "name") ?? ""}-clean`;

@@ -12,10 +12,10 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 const FIRST = settings("a", { one: "1", two: "2" });
 const CONFIG = ["ownership: { allow: [{ manager: keeper }] }"];
 
-/** Between which two requests the agent dies. `calm`: it does not. */
+/** The points at which the agent is killed. With `calm`, it survives. */
 const MOMENTS = ["calm", "beforePatch", "afterPatch", "beforeApply", "afterApply"] as const;
 
-/** What somebody did to the object, and what Git says by then. */
+/** A foreign change, and the manifest in Git afterwards. */
 interface Scenario {
   readonly what: string;
   readonly deed: (target: Target) => Promise<void>;
@@ -48,9 +48,9 @@ const SCENARIOS: readonly Scenario[] = [
   },
 ];
 
-describeReal("An agent that dies in the middle of a revert", () => {
+describeReal("An agent that is killed during a revert", () => {
   test.each(SCENARIOS)(
-    "F5, W4: $what: whenever it dies, the next agent ends where one that lives ends, and is quiet then",
+    "$what: wherever the agent is killed, the next one reaches the same state and settles",
     async (scenario) => {
       const ends = await Promise.all(MOMENTS.map(async (moment) => endOf(scenario, moment)));
       const [calm] = ends;
@@ -80,7 +80,7 @@ async function endOf(scenario: Scenario, moment: (typeof MOMENTS)[number]): Prom
   return comparable(await admin().get(target));
 }
 
-/** The agent makes its pass, and at that moment nothing more comes from it. */
+/** Runs a pass that is aborted at the given point. */
 async function dieAt(moment: keyof Interposed, like: TestStack): Promise<void> {
   const death = new Error("killed");
   let hasDied = false;
@@ -92,7 +92,7 @@ async function dieAt(moment: keyof Interposed, like: TestStack): Promise<void> {
         [moment]: async (request?: {
           readonly ref: { readonly id: { readonly name: string } };
         }) => {
-          // The parent of the stack is written, too.
+          // Ignores writes to the state ConfigMap.
           if (hasDied || (request !== undefined && request.ref.id.name !== "a")) return;
           hasDied = true;
           throw death;
@@ -114,7 +114,7 @@ async function applyAs(
   await admin().apply(settings(name, data, { namespace }), { as, force: true });
 }
 
-/** What is the same for each stack: the values, and who owns what, without the time. */
+/** The data and `managedFields`, without timestamps. */
 function comparable(object: JsonObject): JsonObject {
   const entries = listAt(object, "metadata", "managedFields").filter(isJsonObject);
   return {

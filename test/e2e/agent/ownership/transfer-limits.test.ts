@@ -30,7 +30,7 @@ async function openWith(data: JsonObject = {}): Promise<{ stack: TestStack; targ
   return { stack, target: targetIn(stack.namespace, a) };
 }
 
-/** Writes the list of owners as a whole, on the object as it is. */
+/** Replaces the live object's `managedFields`. */
 async function writeEntries(
   target: Target,
   change: (present: readonly Json[]) => readonly Json[],
@@ -60,7 +60,7 @@ async function drop(stack: TestStack, target: Target, data: JsonObject = {}): Pr
 }
 
 describeReal("Ownership at its limits", () => {
-  test("B7: many managers own what Git drops, each with an addition of its own: all of it goes", async () => {
+  test("a dropped field with many co-owners is removed, with each of their additions", async () => {
     const { stack, target } = await openWith();
     const names = Array.from({ length: MANAGERS }, (_, index) => `m-${index}`);
     const data = Object.fromEntries(names.map((name) => [name, "1"]));
@@ -76,7 +76,7 @@ describeReal("Ownership at its limits", () => {
     expect([after["data"], entriesOf(after)]).toEqual([{ one: "1" }, ["lockstep Apply"]]);
   });
 
-  test("B7: from an object of nearly one MiB a co-owned field goes like from any other", async () => {
+  test("a co-owned field is removed from an object of nearly 1 MiB", async () => {
     const big = { big: "x".repeat(BIG_BYTES) };
     const { stack, target } = await openWith(big);
     const { namespace } = stack;
@@ -113,7 +113,7 @@ describeReal("Ownership at its limits", () => {
     },
     { what: "no field at all", strange: entry("empty", {}) },
     {
-      what: "a version that nobody serves",
+      what: "an unserved version",
       strange: entry(
         "old",
         { "f:data": { "f:two": {} } },
@@ -121,12 +121,12 @@ describeReal("Ownership at its limits", () => {
       ),
     },
     {
-      what: "a subresource that nobody knows",
+      what: "an unknown subresource",
       isHolding: true,
       strange: entry("sub", { "f:data": { "f:two": {} } }, { subresource: "unheard-of" }),
     },
   ])(
-    "B7: beside an entry with $what, what a peer owns as well goes when Git drops it, and that entry stays as it is",
+    "an entry with $what stays unchanged when a co-owned field is removed",
     async ({ strange, isHolding }) => {
       const { stack, target } = await openWith();
       const peer = entry("peer", { "f:data": { "f:two": {} } });
@@ -134,7 +134,7 @@ describeReal("Ownership at its limits", () => {
 
       const after = await drop(stack, target);
 
-      // What somebody owns through a subresource is not ours to take.
+      // Ownership through a subresource is not transferred.
       expect(after["data"]).toEqual(isHolding === true ? { one: "1", two: "2" } : { one: "1" });
       const others = entriesOf(before).filter((name) => !/^(?:peer|lockstep) /.test(name));
       expect(entriesOf(after).toSorted()).toEqual([...others, "lockstep Apply"].toSorted());
@@ -143,7 +143,7 @@ describeReal("Ownership at its limits", () => {
   );
 
   test.each(["beforePatch", "beforeApply"] as const)(
-    "B7: %s: an object that vanishes between the read and the write is made again",
+    "%s: an object that is deleted between the read and the write is recreated",
     async (point) => {
       const armed: Target[] = [];
       const stack = await openTestStack({

@@ -18,7 +18,7 @@ async function applyAs(as: string, { namespace = "", name }: Target, data: JsonO
 
 describeReal("A second writer between two requests", () => {
   test.each(["beforeDryRun", "beforeProbe", "beforePatch", "beforeApply", "afterApply"] as const)(
-    "F5: %s: what Git drops and what the writer added goes, and nothing of anybody with a right to it is lost",
+    "%s: dropped fields and the writer's additions are removed, and allowed fields stay",
     async (point) => {
       const armed: Target[] = [];
       async function write(): Promise<void> {
@@ -34,7 +34,7 @@ describeReal("A second writer between two requests", () => {
             [point]: async (request?: {
               readonly ref: { readonly id: { readonly name: string } };
             }) => {
-              // The parent of the stack is written, too.
+              // Ignores writes to the state ConfigMap.
               if (request === undefined || request.ref.id.name === "a") await write();
             },
           }),

@@ -6,8 +6,8 @@ import { ownersOf } from "../../../support/ownership/managed-fields.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-describeReal("What others hold of Git's", () => {
-  test("B7: a value that somebody changed and changed back goes with the pass in which Git drops it, and is nobody's addition", async () => {
+describeReal("Fields in Git that another manager owns", () => {
+  test("a value that was changed and changed back is removed when Git drops it, and is not reported as an addition", async () => {
     const stack = await openTestStack();
     const colours = settings("colours", { sky: "blue", sea: "green" });
     const target = targetIn(stack.namespace, colours);

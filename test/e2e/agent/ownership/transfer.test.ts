@@ -31,7 +31,7 @@ async function applyAs(as: string, { namespace = "", name }: Target, data: JsonO
 }
 
 describeReal("Starting states of ownership", () => {
-  test("A5: what an earlier name of ours applied is taken over by one guarded patch, and then goes when Git drops it", async () => {
+  test("fields of an earlier manager name are taken over by one guarded patch, and removed when Git drops them", async () => {
     const stack = await openTestStack();
     const target = targetIn(stack.namespace, settings("a", {}));
     await stack.commit(manifestFiles(settings("a", { one: "1", two: "2", three: "3" })));
@@ -66,7 +66,7 @@ describeReal("Starting states of ownership", () => {
     expect((await admin().get(target))["data"]).toEqual({ one: "1" });
   });
 
-  test("A2: what people's kubectl commands own as well goes when Git drops it", async () => {
+  test("fields that kubectl commands co-own are removed when Git drops them", async () => {
     const stack = await openTestStack();
     const target = targetIn(stack.namespace, WEB);
     await stack.commit(manifestFiles(WEB));
@@ -108,7 +108,7 @@ describeReal("Starting states of ownership", () => {
     expect(valueAt(after, "metadata", "annotations", "by-annotate")).toBeUndefined();
   });
 
-  test("F10: what the server merged of the oldest of twelve managers is told as unknown, and goes only by a path rule", async () => {
+  test("fields in the server's merged entry of old managers are attributed as unknown, and reverted only by a path rule", async () => {
     const config = ["ownership: { allow: [{ manager: many-1 }], revert: [/data/m2] }"];
     const stack = await openTestStack({ config });
     const a = settings("a", { keep: "1" });
@@ -140,7 +140,7 @@ describeReal("Starting states of ownership", () => {
     );
   });
 
-  test("F12: a peer that applied the whole object is told as a co-owner, and keeps nothing that Git drops", async () => {
+  test("a peer that applied the whole object is reported as a co-owner, and keeps no dropped field", async () => {
     const stack = await openTestStack();
     const a = settings("a", { one: "1", two: "2" });
     const target = targetIn(stack.namespace, a);
@@ -160,7 +160,7 @@ describeReal("Starting states of ownership", () => {
     expect((await admin().get(target))["data"]).toEqual({ one: "1" });
   });
 
-  test("F16: a forged name is believed no further than the rule of that name goes; our own name, by update, is foreign", async () => {
+  test("a forged manager name gets only that name's allow rule, and an Update under our name is foreign", async () => {
     const stack = await openTestStack({
       config: ["ownership: { allow: [{ manager: tuner, paths: [/metadata/annotations] }] }"],
     });

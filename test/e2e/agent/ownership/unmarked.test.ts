@@ -14,12 +14,12 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 const SKY = settings("sky", { day: "blue" });
 
-describeReal("A webhook that takes our labels off", () => {
+describeReal("A webhook that removes our labels", () => {
   test.each([
     { what: "all of them", path: "/metadata/labels" },
     { what: "that of the ApplySet", path: "/metadata/labels/applyset.kubernetes.io~1part-of" },
   ])(
-    "W2: $what: it is applied once, and the status says that it stays when Git drops it",
+    "$what: the object is applied once, with a warning that it will not be pruned",
     async ({ path }) => {
       const stack = await openTestStack();
       await installWebhook({

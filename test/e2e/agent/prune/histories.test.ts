@@ -95,7 +95,7 @@ function isReady(pod: JsonObject): boolean {
   );
 }
 
-/** What a delete would break, by the pods that the API server has just before it. */
+/** What a delete would break, according to the pods that exist just before it. */
 async function findHarm({ kind, namespace, name }: ObjectId): Promise<readonly string[]> {
   const all = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
   const pods = all.filter((pod) => !/Succeeded|Failed/.test(textAt(pod, "status", "phase") ?? ""));

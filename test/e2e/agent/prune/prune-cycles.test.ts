@@ -34,12 +34,12 @@ async function writesOf(stack: TestStack, mark: number): Promise<readonly AuditE
   return entries.filter(({ resource, code }) => resource !== "events" && code < 300);
 }
 
-describeReal("Prune of orphans of two stacks that depend on each other", () => {
-  test("O19: orphans of two stacks that depend on each other go one after the other", async () => {
+describeReal("Pruning a cycle of orphans across two stacks", () => {
+  test("the orphans are deleted one after the other", async () => {
     const { shop, billing, mark } = await openCycle(TWO);
     await drop(shop, "one");
     await shop.pass();
-    // Its stack has it in Git still.
+    // The other stack still has it in Git.
     expect(reasonsOf(shop)).toEqual([
       expect.stringMatching(/^hold waits for ConfigMap\/[^ ]+\/two, which depends on it in Git/),
     ]);
@@ -55,7 +55,7 @@ describeReal("Prune of orphans of two stacks that depend on each other", () => {
     ]);
   });
 
-  test("B9: loops of two stacks whose orphans depend on each other need no other event", async () => {
+  test("running agents resolve the cycle without another event", async () => {
     const { shop, billing } = await openCycle(TWO);
     shop.start();
     billing.start();
@@ -70,14 +70,14 @@ describeReal("Prune of orphans of two stacks that depend on each other", () => {
     expect(shop.stack.status.orphans).toEqual([]);
   });
 
-  test("O19: so they do when two replicas hold one stack each", async () => {
+  test("the cycle is resolved when two replicas lead one stack each", async () => {
     const { shop, billing, family } = await openCycle(TWO);
     const replica = { ...family, open: new StackRegistry() };
     const [otherShop, otherBilling] = [
       await openTestStack({ like: shop, family: familyOf(replica, billing) }),
       await openTestStack({ like: billing, family: familyOf(replica, shop) }),
     ];
-    // This replica holds the first stack, the other one the second: each looks at both.
+    // Each replica leads one stack and observes both.
     setLeader(billing.stack, false);
     setLeader(otherShop.stack, false);
     await drop(shop, "one");
@@ -92,7 +92,7 @@ describeReal("Prune of orphans of two stacks that depend on each other", () => {
     expect(await Promise.all(found)).toEqual([undefined, undefined]);
   });
 
-  test("O19: an orphan that another stack's orphan depends on stays when that one stays", async () => {
+  test("an orphan stays while another stack keeps an orphan that depends on it", async () => {
     const kept = marked(TWO, { annotations: { "lockstep.dev/prune": "disabled" } });
     const { shop, billing } = await openCycle(kept);
     await drop(shop, "one");
@@ -116,7 +116,7 @@ function reasonsOf({ stack }: TestStack): readonly string[] {
   return stack.status.orphans.map(({ action, reason }) => `${action} ${reason}`);
 }
 
-/** `one` of the first stack and `two` of the second, each after the other. */
+/** `one` in the first stack and `two` in the second depend on each other. */
 async function openCycle(two: typeof TWO): Promise<{
   readonly family: StackFamily;
   readonly shop: TestStack;
@@ -137,7 +137,7 @@ async function openCycle(two: typeof TWO): Promise<{
   return { family, shop, billing, mark: await auditMark() };
 }
 
-/** As one of the stacks knows it: the other one has a repository of its own. */
+/** The family as one stack sees it, with the other stack's repository. */
 function familyOf(family: StackFamily, other: TestStack): StackFamily {
   return { ...family, repositories: new Map([[other.name, other.repository]]) };
 }

@@ -18,7 +18,7 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 const KEPT = settings("kept", { a: "1" });
 const BASE = settings("base", { a: "1" });
 
-/** A kind of the test's own, and an object of it that needs `base`. */
+/** A test's own CRD, and a resource of it that depends on `base`. */
 function gadgets(): {
   readonly definition: JsonObject;
   readonly gadget: JsonObject & { readonly apiVersion: string };
@@ -41,7 +41,10 @@ function scopeOf({ stack }: TestStack): readonly string[] {
   return stack.state.current?.content.scope.kinds ?? [];
 }
 
-/** The garbage collector may need a minute to learn of a new kind; only then it lets go of what is deleted. */
+/**
+ * Removes the foreground finalizer, because the garbage collector may take a minute to discover a
+ * new kind.
+ */
 async function letGo(stack: TestStack, gadget: JsonObject): Promise<void> {
   const target = targetIn(stack.namespace, gadget);
   await eventually("the gadget is being deleted", async () => {
@@ -54,8 +57,8 @@ async function letGo(stack: TestStack, gadget: JsonObject): Promise<void> {
   });
 }
 
-describeReal("Prune of kinds that come and go", () => {
-  test("O19: a definition goes with its objects, and nothing is left waiting for them", async () => {
+describeReal("Pruning custom kinds", () => {
+  test("a CRD is pruned with its resources, and nothing keeps waiting for them", async () => {
     const { definition, gadget } = gadgets();
     const stack = await openTestStack({
       config: ["prune: { protected: [CustomResourceDefinition.apiextensions.k8s.io] }"],
@@ -75,7 +78,7 @@ describeReal("Prune of kinds that come and go", () => {
     expect(await admin().find(targetIn(stack.namespace, BASE))).toBeUndefined();
   });
 
-  test("O19: objects of a kind that is not served now are not gone: what they need stays", async () => {
+  test("objects of an unserved kind do not count as deleted, so their dependencies stay", async () => {
     const { definition, gadget } = gadgets();
     await admin().create(definition);
     await eventually("it is served", async () => {

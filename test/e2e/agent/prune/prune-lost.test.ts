@@ -52,14 +52,14 @@ async function deleteStateConfigMap(stack: TestStack): Promise<void> {
   await admin().delete(targetOf(stateConfigMapOf(stack)));
 }
 
-/** The kinds that the parent names, by what is stored. */
+/** The kinds in the stored inventory. */
 async function namedKinds(stack: TestStack): Promise<readonly string[]> {
   const key = "applyset.kubernetes.io/contains-group-kinds";
   const live = await admin().get(targetOf(stateConfigMapOf(stack)));
   return (annotationOf(live, key) ?? "").split(",");
 }
 
-/** Somebody who may write ConfigMaps and keep Leases, and list nothing else. */
+/** A user with access to ConfigMaps, Events and Leases only. */
 async function takeNarrowUser(): Promise<TestUser> {
   const user = await takeUser({ isAdmin: false });
   const apiGroup = "rbac.authorization.k8s.io";
@@ -82,7 +82,7 @@ async function takeNarrowUser(): Promise<TestUser> {
   return user;
 }
 
-/** A group whose own server does not answer: its Service has no endpoints. @returns its name. */
+/** Registers an aggregated API whose Service has no endpoints. */
 async function createUnavailableApi(
   namespace: string,
 ): Promise<{ group: string; api: JsonObject }> {
@@ -110,7 +110,7 @@ async function createUnavailableApi(
 
 const MINUTE_MS = 60_000;
 
-/** What one pass reads, watches apart. */
+/** The gets and lists of one pass. */
 async function readsOfPass(stack: TestStack): Promise<readonly string[]> {
   const mark = await auditMark();
   await stack.pass();
@@ -120,8 +120,8 @@ async function readsOfPass(stack: TestStack): Promise<readonly string[]> {
 
 const PORT = { ports: [{ port: 443 }] };
 
-describeReal("Prune after the parent was lost", () => {
-  test("O19: a parent that was lost is rebuilt before anything is deleted", async () => {
+describeReal("Pruning after the state ConfigMap was lost", () => {
+  test("the inventory is rebuilt before anything is deleted", async () => {
     const stack = await open(DATABASE, WEB);
     await deleteStateConfigMap(stack);
     await drop(stack, DATABASE, WEB);
@@ -130,12 +130,12 @@ describeReal("Prune after the parent was lost", () => {
     expect(await admin().find(targetIn(stack.namespace, DATABASE))).toBeUndefined();
   });
 
-  test("O19: a parent that somebody deletes beside a running agent is there again at once, with what it said", async () => {
+  test("a running agent restores a deleted state ConfigMap with its content", async () => {
     const stack = await open(DATABASE);
     stack.start();
     await admin().patch(targetIn(stack.namespace, KEPT), { merge: { data: { a: "2" } } });
     await stack.until("it was reverted", ({ inSync, drift }) => inSync && drift.length > 0);
-    // A status that is still to be written would bring it back by itself.
+    // A pending status write would recreate it anyway.
     const before = await eventually("all is written", async () => {
       const live = await admin().get(targetOf(stateConfigMapOf(stack)));
       return textAt(live, "data", "status.json") === renderStatusText(stack.stack.status) && live;
@@ -149,7 +149,7 @@ describeReal("Prune after the parent was lost", () => {
     expect(await namedKinds(stack)).toEqual(["ConfigMap", "Deployment.apps"]);
   });
 
-  test("O19: kinds that may not be listed are not pruned, are told once, and hold nothing else", async () => {
+  test("kinds that cannot be listed are reported once, are not pruned, and block nothing else", async () => {
     const stack = await open(DROPPED, SECRET);
     await deleteStateConfigMap(stack);
     await drop(stack, DROPPED, SECRET);
@@ -171,7 +171,7 @@ describeReal("Prune after the parent was lost", () => {
     expect(await namedKinds(last)).toEqual(["ConfigMap"]);
   });
 
-  test("B11: while the server of a group is down, nobody knows what it holds: nothing is deleted, and the parent names it", async () => {
+  test("while an aggregated API is down, nothing is deleted, and the inventory lists its group", async () => {
     const stack = await open(DROPPED);
     const { group, api } = await createUnavailableApi(stack.namespace);
     await deleteStateConfigMap(stack);
@@ -193,8 +193,8 @@ describeReal("Prune after the parent was lost", () => {
   });
 });
 
-describeReal("Prune while the server of a group is down", () => {
-  test("O19: objects of its kinds are not gone: the parent keeps naming them, and what they may need stays", async () => {
+describeReal("Pruning while an aggregated API is down", () => {
+  test("its kinds stay in the inventory, and their possible dependencies are kept", async () => {
     const stack = await open(DROPPED);
     const { group, api } = await createUnavailableApi(stack.namespace);
     // As an earlier run left it, when the group was served.
@@ -217,7 +217,7 @@ describeReal("Prune while the server of a group is down", () => {
     expect(await namedKinds(later)).toEqual(["ConfigMap"]);
   });
 
-  test("B9: it is asked for less and less often: a pass at which nothing changed sends no request", async () => {
+  test("it is retried with backoff, and passes in between send no request", async () => {
     const stack = await open();
     const { group, api } = await createUnavailableApi(stack.namespace);
     await admin().patch(targetOf(stateConfigMapOf(stack)), {

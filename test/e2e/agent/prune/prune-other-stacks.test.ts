@@ -38,8 +38,8 @@ async function writesOf(stack: TestStack, mark: number): Promise<readonly AuditE
   return entries.filter(({ resource, code }) => resource !== "events" && code < 300);
 }
 
-describeReal("Prune beside other stacks of the config", () => {
-  test("O19: in a sync of one stack alone, and in its plan, the repositories of the others tell what moves", async () => {
+describeReal("Pruning beside other stacks", () => {
+  test("a sync or plan of one stack reads the other repositories to find moved objects", async () => {
     const family = await makeFamily();
     const shop = await openFirst(family);
     await shop.commit(manifestFiles(KEPT, ONE, TWO));
@@ -64,7 +64,7 @@ describeReal("Prune beside other stacks of the config", () => {
     expect(await admin().find(targetIn(shop.namespace, TWO))).toBeDefined();
   });
 
-  test("O19: a sync of one stack alone takes over what another one gave up", async () => {
+  test("a sync of one stack takes over an object that another stack dropped", async () => {
     const family = await makeFamily();
     const shop = await openFirst(family);
     await shop.commit(manifestFiles(KEPT, ONE));
@@ -80,7 +80,7 @@ describeReal("Prune beside other stacks of the config", () => {
     expect(await admin().find(targetIn(shop.namespace, ONE))).toBeDefined();
   });
 
-  test("B11: a repository that does not answer holds the deletes of the other stacks", async () => {
+  test("an unreachable repository holds the prunes of the other stacks", async () => {
     const family = await makeFamily();
     const repositories = new Map([[family.names[1], join(tmpdir(), "lockstep-no-such-folder")]]);
     const shop = await openTestStack({
@@ -101,7 +101,7 @@ describeReal("Prune beside other stacks of the config", () => {
     expect(await admin().find(targetIn(shop.namespace, ONE))).toBeDefined();
   });
 
-  test("B9: orphans that stay cost no request, neither of the cluster nor of other repositories", async () => {
+  test("kept orphans cause no requests to the cluster or to other repositories", async () => {
     const family = await makeFamily();
     const shop = await openFirst(family);
     const disabled = marked(ONE, { annotations: { "lockstep.dev/prune": "disabled" } });
@@ -111,7 +111,7 @@ describeReal("Prune beside other stacks of the config", () => {
     await family.commitSecond(manifestFiles(TWO));
     const status = await shop.sync();
     expect(status.orphans.map(({ action }) => action)).toEqual(["keep", "keep"]);
-    // From here on whoever asks is refused, and would hold them.
+    // From here on, a fetch of the other repository would fail and hold the orphans.
     await rm(family.repositories.get(family.names[1]) ?? "", { recursive: true });
     const { cluster } = shop.stack.setup.ports;
     const { reads, writes } = cluster.requestCounts();
@@ -121,7 +121,7 @@ describeReal("Prune beside other stacks of the config", () => {
     expect(shop.logged.filter((line) => line.includes(family.names[1]))).toEqual([]);
   });
 
-  test("O19: what a workload of another stack still uses stays until that is rolled out there", async () => {
+  test("an orphan stays until another stack's workload has stopped using it", async () => {
     const family = await makeFamily();
     const shop = await openFirst(family);
     const billing = await openSecond(family, shop);
@@ -154,7 +154,7 @@ describeReal("Prune beside other stacks of the config", () => {
     ]);
   });
 
-  test("O19: a sync of all stacks waits for the one whose workload lets go", async () => {
+  test("a sync of all stacks waits until the other stack's rollout frees the orphan", async () => {
     const family = await makeFamily();
     const shop = await openFirst(family);
     const billing = await openSecond(family, shop);

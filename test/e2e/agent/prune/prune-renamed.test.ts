@@ -37,8 +37,8 @@ async function deletesSince(stack: TestStack, mark: number): Promise<readonly st
     .map(({ name }) => name);
 }
 
-describeReal("Prune of a stack that is renamed", () => {
-  test("O19: what Git dropped before or with the rename is deleted under the new name", async () => {
+describeReal("Pruning in a renamed stack", () => {
+  test("objects dropped before or with the rename are pruned under the new name", async () => {
     const before = await open();
     await before.commit({ "deployment-database.yaml": null, "deployment-web.yaml": null });
     const mark = await auditMark();
@@ -48,7 +48,7 @@ describeReal("Prune of a stack that is renamed", () => {
     expect(after.stack.state.current?.content.scope.kinds).toEqual(["ConfigMap"]);
   });
 
-  test("O19: it keeps its objects, and what it remembered", async () => {
+  test("the stack keeps its objects and its state", async () => {
     const before = await open();
     const live = await admin().get(targetIn(before.namespace, KEPT));
     const mark = await auditMark();

@@ -56,7 +56,7 @@ async function remove(stack: TestStack, ...files: readonly string[]): Promise<vo
 }
 
 describeReal("Prune", () => {
-  test("O19: what Git drops is deleted, dependents before targets, with their pods, guarded", async () => {
+  test("dropped objects are deleted with preconditions and with their pods, dependents first", async () => {
     const stack = await open();
     const mark = await auditMark();
     await remove(stack, "deployment-database.yaml", "deployment-web.yaml");
@@ -72,7 +72,7 @@ describeReal("Prune", () => {
     expect(await admin().find(targetIn(stack.namespace, KEPT))).toBeDefined();
   });
 
-  test("O19: an object with a finalizer keeps later deletes waiting, and is named", async () => {
+  test("an object with a finalizer holds later deletes, and is named", async () => {
     const stack = await open();
     const web = targetIn(stack.namespace, WEB);
     await patchAsX(web, { metadata: { finalizers: ["example.com/hold"] } });
@@ -94,7 +94,7 @@ describeReal("Prune", () => {
     expect(await admin().find(targetIn(stack.namespace, DATABASE))).toBeUndefined();
   });
 
-  test("O19: a ConfigMap that a change stops using goes when the change is rolled out", async () => {
+  test("a ConfigMap is pruned after the change that stops using it has rolled out", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(settings("one", { a: "1" }), using("one")));
     await stack.sync();
@@ -120,7 +120,7 @@ describeReal("Prune", () => {
       what: "an empty repository",
       files: ["configmap-kept.yaml", "deployment-database.yaml", "deployment-web.yaml"],
     },
-  ])("B11: $what deletes nothing until a person confirms it", async ({ files }) => {
+  ])("$what deletes nothing until it is confirmed", async ({ files }) => {
     const stack = await open();
     const mark = await auditMark();
     await remove(stack, ...files);
@@ -134,7 +134,7 @@ describeReal("Prune", () => {
     expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
   });
 
-  test("B11: many at once wait; a trailer of the commit confirms them", async () => {
+  test("a prune above the limit waits until a commit trailer confirms it", async () => {
     const stack = await openTestStack();
     const many = Array.from({ length: 12 }, (_, index) => settings(`s${index + 10}`, { a: "1" }));
     await stack.commit(manifestFiles(KEPT, ...many));
@@ -155,7 +155,7 @@ describeReal("Prune", () => {
     expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
   });
 
-  test("O19: an object that moves to another stack of the agent is never deleted", async () => {
+  test("an object that moves to another stack of the agent is never deleted", async () => {
     const suffix = randomBytes(4).toString("hex");
     const names = [`from-${suffix}`, `to-${suffix}`];
     const family = { names, open: new StackRegistry() };
@@ -184,7 +184,7 @@ describeReal("Prune", () => {
     expect(await deletesSince(from, mark)).toEqual([]);
   });
 
-  test("O19: two orphans that depend on each other are deleted together, and the cycle is named", async () => {
+  test("two orphans that depend on each other are deleted together, and the cycle is named", async () => {
     const stack = await openTestStack();
     const [one, two] = ["one", "two"].map((name) => settings(name, { a: "1" }));
     if (one === undefined || two === undefined) throw new Error("there are two");
@@ -196,7 +196,8 @@ describeReal("Prune", () => {
     });
     await stack.commit(manifestFiles(KEPT, one, kept));
     await stack.sync();
-    // Git would not take both halves of the cycle at once: the first one is left behind by the time of the second.
+    // A commit with the whole cycle would be rejected, so the first half is orphaned before the
+    // second is added.
     await remove(stack, "configmap-two.yaml");
     const after = marked(one, { annotations: { "lockstep.dev/after": "ConfigMap/two@exists" } });
     await stack.commit(manifestFiles(after));
@@ -220,7 +221,7 @@ describeReal("Prune", () => {
     ]);
   });
 
-  test("B11: a renamed folder, and a commit with a problem, delete nothing", async () => {
+  test("a renamed folder and an invalid commit delete nothing", async () => {
     const stack = await openTestStack({ config: [] });
     await stack.commit(manifestFiles(KEPT, DATABASE));
     await stack.sync();
@@ -231,7 +232,7 @@ describeReal("Prune", () => {
     expect(await deletesSince(stack, mark)).toEqual([]);
   });
 
-  test("O19: protected kinds and objects that say so stay, and are named", async () => {
+  test("protected kinds and annotated objects are kept and reported", async () => {
     const stack = await openTestStack();
     const claim = {
       apiVersion: "v1",

@@ -21,7 +21,7 @@ const FILES = {
   "plain.yaml": configMap("plain"),
 };
 
-describeReal("drift of overlays and charts, at a real Gitea", () => {
+describeReal("Drift of overlays and charts on Gitea", () => {
   const gitea = useGitea();
 
   async function open(lines = ["helm: { releaseName: shop }"], files = {}): Promise<GiteaStack> {
@@ -33,7 +33,7 @@ describeReal("drift of overlays and charts, at a real Gitea", () => {
     return observer;
   }
 
-  test("B6: one pull request edits overlay, values and plain file, and its merge leaves no drift", async () => {
+  test("one pull request edits the overlay, values and plain file, and its merge leaves no drift", async () => {
     const opened = await open();
     for (const name of ["built-colours", "shop-app", "plain"]) {
       await edit(opened, name, { value: "grey" });
@@ -53,7 +53,7 @@ describeReal("drift of overlays and charts, at a real Gitea", () => {
     expect((await findDifferences(enforcing.stack.stack)).differences).toEqual([]);
   });
 
-  test("B6: drift without an edit opens a pull request with the report and the reason", async () => {
+  test("drift that cannot be adopted opens a pull request with the report and the reason", async () => {
     const opened = await open();
     await edit(opened, "fixed", { value: "grey" });
     const { title, body } = await untilProposed(opened);

@@ -28,7 +28,7 @@ interface Reported extends GiteaStack {
   readonly ledger: string;
 }
 
-describeReal("the drift reports at a real Gitea", () => {
+describeReal("Drift reports on Gitea", () => {
   const gitea = useGitea();
 
   async function open(
@@ -49,7 +49,7 @@ describeReal("the drift reports at a real Gitea", () => {
   }
 
   test.each(["a branch that is not there yet", "a branch with a report"])(
-    "G3: at Gitea another pusher wins five times in a row on %s: all commits are kept, the report is on top, without a merge",
+    "after losing five push races on %s, the report is on top of all commits, without a merge",
     async (begin) => {
       const proxy = await startInterposingProxy(gitea().gitea.url);
       const reported = await openFilled(proxy.url);
@@ -79,7 +79,7 @@ describeReal("the drift reports at a real Gitea", () => {
     },
   );
 
-  test("G3: at Gitea a ledger that somebody rewrites by force is accepted, and what they wrote is kept", async () => {
+  test("a force-pushed report branch is accepted, and its content is kept", async () => {
     const reported = await openFilled();
     const { clone, ledger: reportBranch } = reported;
     await drift(reported, "first");
@@ -94,7 +94,7 @@ describeReal("the drift reports at a real Gitea", () => {
     expect(briefEntries(await reportOf(reported))).toContain(entryOf("second"));
   });
 
-  test("G3: at Gitea a ledger that somebody deletes is begun anew by the next report", async () => {
+  test("a deleted report branch is recreated by the next report", async () => {
     const reported = await openFilled();
     const { clone, ledger: reportBranch } = reported;
     await drift(reported, "first");
@@ -107,7 +107,7 @@ describeReal("the drift reports at a real Gitea", () => {
     expect((await reported.pass()).refusals).toEqual([]);
   });
 
-  test("G3: at Gitea the history of main is rewritten: the new one is applied, and reports go on on top of the old ones", async () => {
+  test("a rewritten main branch is applied, and reports continue on top of the old ones", async () => {
     const reported = await openFilled();
     const { clone, ledger: reportBranch, stack } = reported;
     await drift(reported, "first");
@@ -134,7 +134,7 @@ describeReal("the drift reports at a real Gitea", () => {
   });
 
   test.each(["a branch of their own", "one branch"])(
-    "G3: agents of two clusters report to one repository on %s repeatedly and at once: no commit is lost, and none is a merge",
+    "two clusters that report concurrently on %s lose no commit and make no merge",
     async (kind) => {
       const at = await gitea().makeRepository();
       await (await openGiteaClone(gitea(), at)).push("main", FILES);
@@ -178,14 +178,14 @@ describeReal("the drift reports at a real Gitea", () => {
   );
 });
 
-/** Half of the times before Git tells the agent its refs, half of the times when they were told, just before it gets the push. */
+/** Alternates between racing just before the push and just before the ref advertisement. */
 function isMoment({ method, url = "" }: IncomingMessage, race: number): boolean {
   return race % 2 === 0
     ? method === "POST" && url.endsWith("/git-receive-pack")
     : url.includes("service=git-receive-pack");
 }
 
-/** Somebody adds a key, a pass takes it back, and the report of it is delivered. */
+/** Adds a key, and waits until it is reverted and its report is pushed. */
 async function drift({ stack, clock }: Reported, key: string): Promise<void> {
   const target = targetIn(stack.namespace, COLOURS);
   clock.move(EVERY_MS);
@@ -194,7 +194,7 @@ async function drift({ stack, clock }: Reported, key: string): Promise<void> {
   await stack.pass();
   await settle(stack);
   await eventually(`the report of ${key} is taken`, async () => {
-    // Eight races in a row can be lost at this speed: the report waits then.
+    // At this rate, the agent can lose eight races in a row and then backs off.
     const waits = stack.stack.errors.get("reports");
     if (waits === undefined) return true;
     expect(waits.code).toBe("lost-race");

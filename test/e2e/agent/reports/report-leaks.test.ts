@@ -18,7 +18,10 @@ import { passes } from "../../../support/stack/follow-stack.ts";
 import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-stack.ts";
 import type { TestStack } from "../../../support/stack/test-stack.ts";
 
-/** Texts that nothing else in the world has. `live`: in the cluster only; `inGit`: on the branch that is synced, too. */
+/**
+ * Unique random strings. `live` ones exist only in the cluster, and `inGit` ones also on the source
+ * branch.
+ */
 class Planted {
   readonly live: Needle[] = [];
   readonly inGit: Needle[] = [];
@@ -32,11 +35,11 @@ class Planted {
 
 const KINDS = ["changed", "added", "removed", "missing", "coowned"] as const;
 
-describeReal("what the agent tells of secrets, at a real Gitea", () => {
+describeReal("Secrets in the agent's output, with Gitea", () => {
   const gitea = useGitea();
 
   test.each(["enforce", "observe"])(
-    "G5: no byte of a Secret, no credential of a URL and no token is anywhere in the repository, the pull request or what the agent says (%s)",
+    "no Secret value, URL credential or token reaches the repository, the pull request or the agent's output (%s)",
     async (mode) => {
       const planted = new Planted();
       const opened = await openGiteaStack(gitea());
@@ -82,7 +85,7 @@ describeReal("what the agent tells of secrets, at a real Gitea", () => {
       for (const kind of KINDS) expect(own.all).toContain(`"class": "${kind}"`);
       expect(findLeaks(planted.live, reported)).toEqual([]);
       expect(findLeaks(planted.inGit, own)).toEqual([]);
-      // It would be found.
+      // Shows that the search can find a leak.
       expect(findLeaks(planted.inGit, { all: reported.all })).not.toEqual([]);
     },
   );
@@ -124,7 +127,7 @@ function manifestsOf(planted: Planted): readonly JsonObject[] {
   ];
 }
 
-/** A token may stand in the name of the user, too: Gitea takes it there with this password. */
+/** Passes the token as the user name, which Gitea accepts with this password. */
 async function tokenAsUser(
   { stack, token }: { readonly stack: TestStack; readonly token: string },
   folder: string,
@@ -134,7 +137,7 @@ async function tokenAsUser(
   return { ...stack, source: { ...stack.source, username: token, tokenFile } };
 }
 
-/** A person changes, adds, removes and deletes, and somebody's apply owns the same values as Git. */
+/** Causes every class of drift: changed, added, removed, missing and co-owned. */
 async function disturb(namespace: string, planted: Planted): Promise<void> {
   const where = `--namespace=${namespace}`;
   async function patch(kind: string, name: string, body: JsonObject): Promise<void> {

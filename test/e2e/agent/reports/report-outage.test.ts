@@ -21,10 +21,13 @@ const COLOURS = settings("colours", { sky: "blue" });
 const QUARTER_MS = 900_000;
 const RETRY_MS = 30_000;
 
-/** One way in which Gitea takes no report, and how it ends. `said`: of the status, who waits and its code. */
+/**
+ * One way in which Gitea rejects reports, and its repair. `said` lists the expected errors in the
+ * status.
+ */
 interface Fault {
   readonly fault: string;
-  /** `pid`: of the agent, when it is a process of its own. */
+  /** `pid` is the agent's, if it runs in its own process. */
   readonly begin: (at: Outage, pid: number) => Promise<void>;
   readonly end: (at: Outage) => Promise<void>;
   readonly said: readonly string[];
@@ -33,7 +36,7 @@ interface Fault {
 interface Outage extends GiteaStack {
   readonly context: GiteaFixture;
   readonly ledger: string;
-  /** Asked while Gitea answers. */
+  /** Usable only while Gitea is running. */
   readonly clone: GiteaClone;
   readonly agent: Awaited<ReturnType<GiteaFixture["gitea"]["admin"]["makeUser"]>>;
 }
@@ -62,7 +65,7 @@ const FAULTS: readonly Fault[] = [
     said: ["report unauthorized", "request unauthorized", "source unauthorized"],
   },
   {
-    fault: "the ledger branch is protected",
+    fault: "the report branch is protected",
     begin: async ({ person: owner, repository, ledger: reportBranch }) => {
       const rule = { rule_name: reportBranch, enable_push: false };
       await owner.ask("POST", `/repos/${repository}/branch_protections`, rule);
@@ -75,7 +78,7 @@ const FAULTS: readonly Fault[] = [
   },
 ];
 
-describeReal("Gitea takes no drift report", () => {
+describeReal("Report outages on Gitea", () => {
   const gitea = useGitea();
 
   async function open(options: Parameters<typeof openGiteaStack>[1] = {}): Promise<Outage> {
@@ -91,7 +94,7 @@ describeReal("Gitea takes no drift report", () => {
   }
 
   test.each(FAULTS)(
-    "G4: $fault for an hour: drift is reverted, the status says why nothing is told, and report and pull request come once",
+    "$fault for an hour: drift is reverted, the status has the error, and the report and pull request arrive once",
     async ({ begin, end, said }) => {
       const clock = movableClock();
       const outage = await open({ clock });
@@ -122,12 +125,12 @@ describeReal("Gitea takes no drift report", () => {
     },
   );
 
-  test("G4: Gitea is stopped, and the agent is killed before it is back: the next one tells it once", async () => {
+  test("if the agent is killed while Gitea is down, the next agent reports once", async () => {
     expect(await runWithKill(await open(), STOPPED)).toEqual(ONCE);
   });
 
-  test("G4: while the token is revoked, the ledger branch protected, the disk full, the agent is killed: the next one tells it once", async () => {
-    // Each takes as long as the Lease of the one that was killed.
+  test("if the agent is killed with a revoked token, a protected branch or a full disk, the next agent reports once", async () => {
+    // They run concurrently, because each waits for the killed agent's Lease to expire.
     const faults = [...FAULTS.filter((each) => each !== STOPPED), FULL_DISK];
     const outages = await Promise.all(
       faults.map(async (fault) => ({ fault, outage: await open() })),
@@ -138,7 +141,7 @@ describeReal("Gitea takes no drift report", () => {
     expect(reported).toEqual([ONCE, ONCE, ONCE]);
   });
 
-  test("G4: the disk of the agent is full and has room again: the sync goes on, and the same process tells it once", async () => {
+  test("with a full disk the sync continues, and the same process reports once there is room", async () => {
     const outage = await open();
     const { stack, config } = outage;
     const agent = await startAgent(stack, { lines: config });
@@ -156,7 +159,7 @@ describeReal("Gitea takes no drift report", () => {
   });
 });
 
-/** A drift that is reverted and not told, the end of the process, the end of the fault, and another process. */
+/** Reverts drift during the fault, kills the agent, ends the fault, and starts a new agent. */
 async function runWithKill(outage: Outage, { begin, end }: Fault): Promise<readonly string[]> {
   const { stack, config } = outage;
   const first = await startAgent(stack, { lines: config });
@@ -165,7 +168,7 @@ async function runWithKill(outage: Outage, { begin, end }: Fault): Promise<reado
   await patch(outage, { sky: "grey" });
   await eventually("it is reverted", async () => textAt(await dataOf(outage), "sky") === "blue");
   await untilState(outage, (data) => (textAt(data, "queue") ?? "").includes("/data/sky"));
-  // The parent has it before the repository has answered.
+  // The report is queued in the state ConfigMap before the push fails.
   await eventually("it says so", () => first.said().includes("the drift report is queued: "));
   await first.kill();
   await end(outage);
@@ -181,7 +184,7 @@ async function runWithKill(outage: Outage, { begin, end }: Fault): Promise<reado
   return reportedBy(outage);
 }
 
-/** What a person does with kubectl, and a pass that finds it. */
+/** Makes a kubectl edit, and runs a pass that finds it. */
 async function edit(outage: Outage, data: JsonObject): Promise<void> {
   await patch(outage, data);
   await untilSeen(outage.stack, targetIn(outage.stack.namespace, COLOURS));
@@ -199,7 +202,7 @@ async function passSettled({ stack }: Outage): Promise<StackStatus> {
   return stack.pass();
 }
 
-/** The most that one file of the process may grow to: 0 is a full disk for whoever writes. */
+/** Sets the process's file size limit. 0 simulates a full disk. */
 async function limitFiles(pid: number, soft: string): Promise<void> {
   await promisify(execFile)("prlimit", [`--pid=${pid}`, `--fsize=${soft}:unlimited`]);
 }
@@ -228,7 +231,7 @@ async function untilState({ stack }: Outage, check: (data: JsonObject) => boolea
   const { agentNamespace: namespace, name } = stack;
   const parent = { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };
   await eventually(
-    "the parent tells it",
+    "the state ConfigMap records it",
     async () => {
       const data = (await admin().find(parent))?.["data"];
       return isJsonObject(data) && check(data);
@@ -247,7 +250,7 @@ async function commitsOf({ clone, ledger: reportBranch }: Outage): Promise<reado
   return (await clone.git(["rev-list", reportBranch])).trim().split("\n");
 }
 
-/** Commits of the ledger, what the report tells, and the pull requests: a line each. */
+/** The number of report commits, the reported paths and the pull requests, one line each. */
 async function reportedBy(outage: Outage): Promise<readonly string[]> {
   const { clone, ledger: reportBranch, stack } = outage;
   const commits = await commitsOf(outage);
@@ -262,6 +265,6 @@ async function reportedBy(outage: Outage): Promise<readonly string[]> {
   ];
 }
 
-/** One commit that tells all, one pull request that offers all. */
+/** One commit with the whole report, and one pull request with all changes. */
 const ONCE = ["1 commit", "/data/sky", "1 open: Adopt 1 change"];
 const BOTH_ONCE = ["1 commit", "/data/sea", "/data/sky", "1 open: Adopt 2 changes"];

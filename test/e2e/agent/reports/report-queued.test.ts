@@ -18,13 +18,13 @@ import { movableClock } from "../../../support/time/movable-clock.ts";
 const COLOURS = settings("colours", { sky: "blue" });
 const RETRY_MS = 30_000;
 
-/** One way in which a repository takes no report, and how it ends. */
+/** One way in which a repository rejects reports, and its repair. */
 interface Fault {
   readonly fault: string;
   readonly host: (typeof HOSTS)[number];
   readonly begin: (repository: HostedRepository) => Promise<void>;
   readonly end: (repository: HostedRepository) => Promise<void>;
-  /** `code: message` of the refusals, URL and folder left out. */
+  /** The expected errors as `code: message`, without the URL and folder. */
   readonly said: readonly string[];
 }
 
@@ -76,9 +76,9 @@ async function repairServer({ server }: HostedRepository): Promise<void> {
   if (server !== undefined) server.intercept = () => false;
 }
 
-describeReal("A repository that takes no drift report", () => {
+describeReal("A repository that rejects drift reports", () => {
   test.each(FAULTS)(
-    "G4: drift is reverted, the status says why no report comes, and it comes in one commit once it can ($fault)",
+    "drift is reverted, the status has the error, and the report arrives in one commit after the repair ($fault)",
     async ({ host, begin, end, said }) => {
       const repository = await hostRepository(host);
       const clock = movableClock();
@@ -113,7 +113,7 @@ describeReal("A repository that takes no drift report", () => {
     },
   );
 
-  test("G4: a repository that refuses is not asked again by every pass", async () => {
+  test("a rejected push is not retried on every pass", async () => {
     const repository = await hostRepository("an https server");
     const clock = movableClock();
     const { folder, source, server } = repository;
@@ -144,7 +144,7 @@ async function paint(stack: TestStack, data: JsonObject): Promise<void> {
   await stack.pass();
 }
 
-/** A pass, and the report's try that it began; then a pass that can tell of it. */
+/** Runs a pass, waits for its report attempt, and runs another pass to update the status. */
 async function passSettled(stack: TestStack): Promise<StackStatus> {
   await stack.pass();
   await stack.stack.reports.settle();

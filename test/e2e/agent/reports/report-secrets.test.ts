@@ -25,7 +25,7 @@ const PLANTED = {
 
 const LOGIN = secret("login", { password: base64(PLANTED.inGit) });
 const LINKS = settings("links", { wiki: "https://wiki.example/" });
-/** Two Secrets that the server refuses with words that repeat what is in them. */
+/** Two Secrets that the server rejects with errors that quote their values. */
 const REFUSED = [
   secret("wrong-type", { token: [PLANTED.wrongType] }),
   secret("not-base64", { token: PLANTED.notBase64 }),
@@ -39,7 +39,10 @@ function base64(text: string): string {
   return Buffer.from(text).toString("base64");
 }
 
-/** Foreign managers change what holds secrets: a Secret's values, its annotation of `kubectl apply`, a URL, a header. */
+/**
+ * Makes foreign changes to sensitive values: a Secret's data, its last-applied annotation, a URL
+ * and a header.
+ */
 async function changeAll(stack: TestStack): Promise<void> {
   const login = targetIn(stack.namespace, LOGIN);
   const links = targetIn(stack.namespace, LINKS);
@@ -57,14 +60,14 @@ async function changeAll(stack: TestStack): Promise<void> {
   await untilSeen(stack, login, links);
 }
 
-/** The repository refuses the report, and its words hold credentials. */
+/** Makes the repository reject pushes with a message that contains credentials. */
 async function refuseReports(
   repository: Awaited<ReturnType<typeof hostRepository>>,
 ): Promise<void> {
   await repository.refusePushes(`see https://bot:${PLANTED.inHook}@wiki.example/ ${GIT_TOKEN}`);
 }
 
-/** Everything that the agent has told anybody: one text. */
+/** All of the agent's output as one text. */
 async function allOutput(stack: TestStack): Promise<string> {
   const events = await Promise.all(
     [stack.namespace, stack.agentNamespace, "default"].map(async (namespace) =>
@@ -83,9 +86,9 @@ async function allOutput(stack: TestStack): Promise<string> {
   return `${parts.map((part) => JSON.stringify(part)).join("\n")}\n${reportBranch}`;
 }
 
-describeReal("What the agent tells", () => {
+describeReal("The agent's output", () => {
   test.each(HOSTS)(
-    "G5: no value of a Secret, no token and no credential of a URL is in a log line, event, report, commit or status (%s)",
+    "no Secret value, token or URL credential is in a log line, Event, report, commit or status (%s)",
     async (host) => {
       const repository = await hostRepository(host);
       const { folder, source, server } = repository;

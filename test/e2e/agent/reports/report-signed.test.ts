@@ -18,9 +18,9 @@ const COLOURS = settings("colours", { sky: "blue" });
 const EMAIL = "bot@team.example";
 const RETRY_MS = 30_000;
 
-describeReal("A drift report that is signed", () => {
+describeReal("A signed drift report", () => {
   test.each(HOSTS)(
-    "G4: in %s: while the key cannot sign, drift is reverted and the status says why; then the report comes, signed",
+    "in %s, an unusable key is reported while drift is reverted, and the report is signed after the repair",
     async (host) => {
       const folder = await mkdtemp(join(tmpdir(), "lockstep-key-"));
       onTestFinished(async () => rm(folder, { recursive: true }));
@@ -71,7 +71,7 @@ describeReal("A drift report that is signed", () => {
   );
 });
 
-/** A pass, and the report's try that it began; then a pass that can tell of it. */
+/** Runs a pass, waits for its report attempt, and runs another pass to update the status. */
 async function passSettled(stack: TestStack): Promise<StackStatus> {
   await stack.pass();
   await stack.stack.reports.settle();

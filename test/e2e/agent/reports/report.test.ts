@@ -50,14 +50,14 @@ async function openReported(
   return { stack, clock, target: targetIn(stack.namespace, COLOURS) };
 }
 
-/** Somebody sets a value of the ConfigMap, and one pass of the agent sees it. */
+/** Changes the ConfigMap as another manager, and runs a pass that sees the change. */
 async function paint({ stack, target }: Reported, data: JsonObject, as = "painter"): Promise<void> {
   await admin().patch(target, { merge: { data } }, { as });
   await untilSeen(stack, target);
   await stack.pass();
 }
 
-/** Passes that find the cluster as Git wants it, after enough time for a closing commit. */
+/** Runs passes without drift, and moves the clock far enough for the closing commit. */
 async function rest({ stack, clock, target }: Reported): Promise<void> {
   await untilSeen(stack, target);
   await passes(stack, 2);
@@ -67,7 +67,7 @@ async function rest({ stack, clock, target }: Reported): Promise<void> {
 
 describeReal("The drift report in the repository", () => {
   test.each(HOSTS)(
-    "G1: drift makes one commit with a report for programs and one for people, its end makes one more (%s)",
+    "drift makes one commit with a JSON and a Markdown report, and its end makes another (%s)",
     async (host) => {
       const reported = await openReported(host);
       const { stack, target } = reported;
@@ -116,7 +116,7 @@ describeReal("The drift report in the repository", () => {
   );
 
   test.each(["observe", "enforce"])(
-    "G1: the same drift again makes no second commit (mode %s)",
+    "repeated drift makes no second commit (mode %s)",
     async (mode) => {
       const enforced = await openReported("a folder");
       const clock = movableClock();
@@ -128,7 +128,8 @@ describeReal("The drift report in the repository", () => {
       expect(commits).toHaveLength(1);
 
       clock.move(EVERY_MS);
-      // Another time of the same drift: field managers are noted to the second.
+      // `managedFields` has a resolution of one second, and the repeated drift needs a new
+      // timestamp.
       const second = secondNow();
       await eventually("the next second", () => secondNow() > second);
       await admin().patch(
@@ -143,7 +144,7 @@ describeReal("The drift report in the repository", () => {
     },
   );
 
-  test("G1: fifty different drifts in a minute make two commits, and none of them is lost", async () => {
+  test("fifty drifts in a minute make two commits, and none is lost", async () => {
     const reported = await openReported("a folder");
     const { stack, clock } = reported;
     for (let round = 0; round < 10; round += 1) {
@@ -172,7 +173,7 @@ describeReal("The drift report in the repository", () => {
     );
   });
 
-  test("G1: a running agent reports what a person did with kubectl, and closes the report by itself", async () => {
+  test("a running agent reports a kubectl edit, and closes the report by itself", async () => {
     const { folder, source } = await hostRepository("an https server");
     const stack = await openTestStack({
       repository: folder,
@@ -198,7 +199,7 @@ describeReal("The drift report in the repository", () => {
     expect(textAt(await admin().get(target), "data", "sky")).toBe("blue");
   });
 
-  test("G2: a report that is committed, and merged into the source branch, changes nothing", async () => {
+  test("merging a report into the source branch changes nothing", async () => {
     const reported = await openReported("a folder", { config: ["reports: { every: 1s }"] });
     const { stack } = reported;
     await paint(reported, { sky: "green" });
@@ -224,7 +225,7 @@ describeReal("The drift report in the repository", () => {
     expect(await writesSince(stack, mark)).toEqual([]);
   });
 
-  test("G2: what lies under reports.path on the source branch is never desired state", async () => {
+  test("files under reports.path on the source branch are never applied", async () => {
     const { stack } = await openReported("a folder", { config: ["reports: { path: notes }"] });
     const stray = manifestFiles(settings("stray", { a: "1" }));
     const files = Object.entries(stray).map(
@@ -248,7 +249,7 @@ function planOf({ objects }: StackStatus): readonly string[] {
   return objects.map(({ id, action }) => `${id} ${action}`);
 }
 
-/** A person merges the ledger into the source branch: a commit with both parents and the files of both. */
+/** Merges the report branch into the source branch. */
 async function mergeReportBranch({ repository, name }: TestStack): Promise<void> {
   const reportBranch = `lockstep/test/${name}`;
   const tree = await git(repository, [

@@ -39,13 +39,13 @@ async function remake(stack: TestStack, object: JsonObject): Promise<void> {
   await create(stack, object);
 }
 
-/** What the pods see of restarts. */
+/** The pod template, which a restart changes. */
 async function templateOf(stack: TestStack): Promise<JsonObject | undefined> {
   return objectAt(await admin().get(targetIn(stack.namespace, WEB)), "spec", "template");
 }
 
-describeReal("what restarts nothing", () => {
-  test("S2: labels, annotations and ownership of a Secret are none of its content", async () => {
+describeReal("Changes that restart nothing", () => {
+  test("a Secret's labels, annotations and ownership are not its content", async () => {
     const stack = await openInSync([WEB], [DB]);
     await passes(stack, 2);
     const mark = await auditMark();
@@ -59,7 +59,7 @@ describeReal("what restarts nothing", () => {
     expect(await countRollouts(stack, WEB)).toBe(1);
   });
 
-  test("S4: recreated with the same content: no restart; with another one: one restart", async () => {
+  test("a recreated Secret restarts pods only if its content differs", async () => {
     const stack = await openInSync([WEB], [DB]);
     await remake(stack, DB);
     await passes(stack, 4);
@@ -70,7 +70,7 @@ describeReal("what restarts nothing", () => {
     expect(await countRollouts(stack, WEB)).toBe(2);
   });
 
-  test("S8: an unlabelled Secret, a label for another agent, and a workload that opts out restart nothing", async () => {
+  test("an unlabelled Secret, a label for another agent, and an opted-out workload cause no restart", async () => {
     const pod = podWithEnv(fromSecret("plain"), fromSecret("other"));
     const off = marked(reader("out", "db"), { annotations: { "lockstep.dev/restart": "off" } });
     const on = marked(deployment("asks", { pod: podWithEnv(fromSecret("plain")) }), {
@@ -91,7 +91,7 @@ describeReal("what restarts nothing", () => {
     expect(counts).toEqual([2, 1, 2, 1]);
   });
 
-  test("S8: a label that goes ends the restarts, and one that comes is none by itself", async () => {
+  test("removing the label ends restarts, and adding it causes none", async () => {
     const stack = await openInSync([WEB], [DB]);
     const target = secretIn(stack, "db");
     await admin().patch(
@@ -109,7 +109,7 @@ describeReal("what restarts nothing", () => {
     await passUntilRolled(stack, [WEB], 2);
   });
 
-  test("S8: a label that Git gives to an optional Secret, with a change of its consumer, is no restart", async () => {
+  test("labelling an optional Secret in the same commit as its consumer causes no restart", async () => {
     const web = deployment("web", { pod: podWithEnv(fromSecret("late", { optional: true })) });
     const stack = await openInSync([web, secret("late", { a: "one" }, {})], []);
     await passes(stack, 2);
@@ -122,7 +122,7 @@ describeReal("what restarts nothing", () => {
     await passUntilRolled(stack, [web], 2);
   });
 
-  test("S9: workloads that run already are taken over without a restart", async () => {
+  test("running workloads are taken over without a restart", async () => {
     const stack = await openTestStack({ config: [SHORT_WINDOW] });
     await create(stack, DB);
     await create(stack, WEB);
@@ -135,7 +135,7 @@ describeReal("what restarts nothing", () => {
     expect(await givenContents(stack, WEB)).toHaveLength(1);
   });
 
-  test("S9: another process restarts nothing; what changed while none ran restarts once", async () => {
+  test("a new agent restarts only for changes made while no agent ran", async () => {
     const stack = await openInSync([WEB], [DB]);
     const second = await openTestStack({ like: stack, config: [SHORT_WINDOW] });
     await passes(second, 3);
@@ -148,7 +148,7 @@ describeReal("what restarts nothing", () => {
     expect(await countRollouts(stack, WEB)).toBe(2);
   });
 
-  test.each(["a newer key", "a key that was lost"])("S9: %s restarts nothing", async (what) => {
+  test.each(["a newer key", "a key that was lost"])("%s restarts nothing", async (what) => {
     const stack = await openInSync([WEB], [DB]);
     const before = await templateOf(stack);
     const target = { ...secretIn(stack, "lockstep-digest-keys"), namespace: stack.agentNamespace };
@@ -166,7 +166,7 @@ describeReal("what restarts nothing", () => {
     expect(await countRollouts(stack, WEB)).toBe(2);
   });
 
-  test("S10: five Secrets that change inside of the window make one rollout", async () => {
+  test("five Secrets that change within the window cause one rollout", async () => {
     const names = ["a", "b", "c", "d", "e"];
     const all = reader("all", ...names);
     const stack = await openInSync(
@@ -183,7 +183,7 @@ describeReal("what restarts nothing", () => {
     expect(await countRollouts(stack, all)).toBe(2);
   });
 
-  test("S6: a name of 253 characters, shared by two workloads", async () => {
+  test("a Secret with a 253-character name restarts both of its consumers", async () => {
     const name = `${"a".repeat(62)}.`.repeat(4).slice(0, 252).padEnd(253, "z");
     const both = [reader("one", name), reader("two", name)];
     const stack = await openInSync(both, [secret(name, { x: "one" })]);
@@ -201,8 +201,8 @@ async function openRestarted(): Promise<TestStack> {
   return stack;
 }
 
-describeReal("what keeps the pods of a workload that was restarted before", () => {
-  test("S8: without the reference, and with restarts off, the template stays until Git changes it", async () => {
+describeReal("A workload that was restarted before", () => {
+  test("without the reference or with restarts off, the pod template stays until Git changes it", async () => {
     const stack = await openRestarted();
     const off = marked(WEB, { annotations: { "lockstep.dev/restart": "off" } });
     await stack.commit(manifestFiles(off));

@@ -22,7 +22,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 const WEB = reader("web", "db");
 
-/** A workload whose template was given a content, once more than at its creation. */
+/** A workload that has been restarted once. */
 async function openRestarted(): Promise<TestStack> {
   const stack = await openInSync([WEB], [secret("db", { a: "one" })]);
   await setData(stack, "db", { a: "two" });
@@ -31,7 +31,7 @@ async function openRestarted(): Promise<TestStack> {
   return stack;
 }
 
-/** Writes the list of who owns what anew, as tools that know nothing of it do. */
+/** Rewrites `managedFields`, as tools that do not support it do. */
 async function rewriteOwners(
   stack: TestStack,
   rewrite: (entries: readonly JsonObject[]) => readonly JsonObject[],
@@ -44,7 +44,7 @@ async function rewriteOwners(
   await untilSeen(stack, target);
 }
 
-/** Passes until none of them writes anything. */
+/** Runs passes until they write nothing. */
 async function untilQuiet(stack: TestStack): Promise<void> {
   await eventually("it is quiet", async () => {
     const { writes, inSync } = await stack.pass();
@@ -54,8 +54,8 @@ async function untilQuiet(stack: TestStack): Promise<void> {
   });
 }
 
-describeReal("who owns what changes, and nothing else", () => {
-  test("S9: an agent under another name takes over what the pods know, and restarts nothing", async () => {
+describeReal("Changes of ownership only", () => {
+  test("an agent with a new manager name keeps the digests and restarts nothing", async () => {
     const stack = await openRestarted();
     const templates = await watchTemplates(stack.namespace, onTestFinished);
     await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
@@ -86,7 +86,7 @@ describeReal("who owns what changes, and nothing else", () => {
       rewrite: (entries: readonly JsonObject[]) =>
         entries.filter((entry) => textAt(entry, "manager") !== "lockstep"),
     },
-  ])("S9: the list of owners is $what: the pods do not restart", async ({ rewrite }) => {
+  ])("the pods do not restart when managedFields is $what", async ({ rewrite }) => {
     const stack = await openRestarted();
     const templates = await watchTemplates(stack.namespace, onTestFinished);
     await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
@@ -101,24 +101,21 @@ describeReal("who owns what changes, and nothing else", () => {
   });
 });
 
-describeReal("a Secret of Git that somebody else changes", () => {
-  test.each(["0s", "300ms"])(
-    "S13: it is taken back, and restarts nothing (window %s)",
-    async (window) => {
-      const config = [`secrets: { window: ${window} }`];
-      const own = secret("db", { a: "one" });
-      const stack = await openInSync([own, WEB], [], { config });
-      const templates = await watchTemplates(stack.namespace, onTestFinished);
-      await setData(stack, "db", { a: "two" });
-      await untilSeen(stack, targetIn(stack.namespace, own));
-      await untilQuiet(stack);
-      await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
-      expect((await admin().get(targetIn(stack.namespace, own)))["data"]).toEqual(own["data"]);
-      expect(templates.count("web")).toBe(1);
-    },
-  );
+describeReal("A foreign change to a Secret in Git", () => {
+  test.each(["0s", "300ms"])("is reverted and restarts nothing (window %s)", async (window) => {
+    const config = [`secrets: { window: ${window} }`];
+    const own = secret("db", { a: "one" });
+    const stack = await openInSync([own, WEB], [], { config });
+    const templates = await watchTemplates(stack.namespace, onTestFinished);
+    await setData(stack, "db", { a: "two" });
+    await untilSeen(stack, targetIn(stack.namespace, own));
+    await untilQuiet(stack);
+    await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
+    expect((await admin().get(targetIn(stack.namespace, own)))["data"]).toEqual(own["data"]);
+    expect(templates.count("web")).toBe(1);
+  });
 
-  test("S13: a consumer that was deleted meanwhile comes back with what Git says, and does not roll again", async () => {
+  test("a consumer that was deleted meanwhile is recreated for Git's content, and does not roll again", async () => {
     const own = secret("db", { a: "one" });
     const stack = await openInSync([own, WEB], []);
     const templates = await watchTemplates(stack.namespace, onTestFinished);

@@ -21,7 +21,7 @@ import { passUntil } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-/** Its pods take their time. */
+/** The annotations control when its pods become ready. */
 function slowReader(name: string, annotations: JsonObject): JsonObject {
   return deployment(name, {
     spec: {
@@ -48,11 +48,11 @@ async function isRolledOut(namespace: string, workload: JsonObject): Promise<boo
   return replicas === 1 && updatedReplicas === 1 && availableReplicas === 1;
 }
 
-describeReal("a source that changes while a workload rolls out", () => {
+describeReal("A Secret that changes during a rollout", () => {
   test.each([
     { choice: "wait", doneBefore: [true, true], isTold: true },
     { choice: "restart", doneBefore: [true, false], isTold: false },
-  ])("S10: duringRollout: $choice", async ({ choice, doneBefore, isTold }) => {
+  ])("duringRollout: $choice", async ({ choice, doneBefore, isTold }) => {
     const web = slowReader("web", SLOW);
     const done: boolean[] = [];
     const stack = await openInSync([web], [secret("db", { a: "one" })], {
@@ -78,7 +78,7 @@ describeReal("a source that changes while a workload rolls out", () => {
     expect(await countRollouts(stack, web)).toBe(3);
   });
 
-  test("S10: one that stands still is not waited for: the new content may be what it needs", async () => {
+  test("a stalled rollout is not awaited, because the new content may fix it", async () => {
     const web = slowReader("web", NEVER);
     const stack = await openTestStack({
       config: [
@@ -98,7 +98,7 @@ describeReal("a source that changes while a workload rolls out", () => {
     expect(await countRollouts(stack, web)).toBe(2);
   });
 
-  test("S10: what Git changes does not wait, and takes the content along", async () => {
+  test("a change in Git does not wait, and includes the new content", async () => {
     const web = slowReader("web", SLOW);
     const next = slowReader("web", { ...SLOW, version: "two" });
     const stack = await openInSync([web], [secret("db", { a: "one" })], {

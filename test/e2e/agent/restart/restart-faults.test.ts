@@ -24,21 +24,24 @@ import {
 import { openTestStack, type TestStack, type WhenDone } from "../../../support/stack/test-stack.ts";
 import { type MovableClock, movableClock } from "../../../support/time/movable-clock.ts";
 
-/** One workload restarts more often here than any would: no pace is to hold it. */
+/** The budget is high, so that the rate limit does not delay these frequent restarts. */
 const CONFIG = ["secrets: { window: 300ms, budget: 100 }"];
 const CONTENT = "lockstep.dev/content-";
 
-/** A story has ended long before; without an end the test would never. */
+/** A safety limit, far above the number of requests in one restart. */
 const REQUESTS_MAX = 60;
 
-/** A sample plays each fault at every sixth request. The faults start at different ones, so every request meets some. */
+/**
+ * The sample injects each fault at every sixth request. The faults have different offsets, so every
+ * request gets one.
+ */
 const STRIDE = suiteSize({ sample: 6, soak: 1 });
 
 interface Fault {
   readonly what: string;
-  /** In place of the request. */
+  /** Runs instead of the request. */
   readonly deed: (stage: Stage, send: () => Promise<unknown>) => Promise<void>;
-  /** Pod templates that one change makes at most: another change may come between its two halves. */
+  /** The most pod templates that one change may cause. */
   readonly templatesMax: number;
 }
 
@@ -94,11 +97,11 @@ interface Stage {
   stack: TestStack;
   requests: NumberedRequests;
   value: number;
-  /** Another content of the Secret, one that was never there. */
+  /** Gives the Secret a content that it has never had. */
   change(): Promise<void>;
 }
 
-/** What changes, and who restarts for it. */
+/** A change, and the workloads that it restarts. */
 interface Fixture {
   readonly what: string;
   readonly manifests: (value: number) => readonly JsonObject[];
@@ -139,9 +142,9 @@ const CASES = SCENES.flatMap((fixture) =>
 );
 
 describeReal("a fault at each request of a restart", () => {
-  describe.concurrent("played side by side", () => {
+  describe.concurrent("run concurrently", () => {
     test.for(CASES)(
-      "S11: %s, and a request %s: one restart, with the last content",
+      "%s, and a request %s: the pods restart once, with the latest content",
       { timeout: 240_000 },
       async ([, , { scene: fixture, fault }], { onTestFinished }) => {
         const stage = await openStage(fixture, onTestFinished);
@@ -206,12 +209,12 @@ async function runWithFault(
   return { hasCome: requests.hasCome(), faults: faults.flat() };
 }
 
-/** Passes of whichever agent lives, until nothing is to be done. */
+/** Runs passes until the stack settles, and replaces the agent if it is killed. */
 async function untilQuiet(stage: Stage): Promise<void> {
   await eventually("it is quiet", async () => {
     try {
       const { writes } = await stage.stack.pass();
-      // What was refused is tried again after a while.
+      // Skips the backoff of failed requests.
       stage.clock.move(5_000);
       if (!isAtRest(stage) || !(await hasCaughtUp(stage.stack))) return undefined;
       const again = await stage.stack.pass();

@@ -44,7 +44,7 @@ function conditionOf(stack: TestStack, type: string): string {
   return conditions.find((each) => each.type === type)?.message ?? "";
 }
 
-/** The Secret changes, and the agent has seen it. */
+/** Changes the Secret, and waits until the watch has the change. */
 async function flap(stack: TestStack, content: string): Promise<void> {
   await setData(stack, "db", { a: content });
   const key = idIn(stack.namespace, secret("db", {}));
@@ -68,7 +68,7 @@ async function spendBudget({ stack }: Fixture): Promise<void> {
 }
 
 describeReal("a Secret that never stops changing", () => {
-  test("S10: restarts slow down beyond the budget, are told, and the last content arrives", async () => {
+  test("restarts beyond the budget are rate-limited and reported, and the latest content arrives", async () => {
     const fixture = await openScene();
     const { stack, clock } = fixture;
     await spendBudget(fixture);
@@ -88,7 +88,7 @@ describeReal("a Secret that never stops changing", () => {
     clock.move(MINUTE_MS);
     await passUntil(stack, "it has the last content", ({ inSync }) => inSync);
     expect(await countRollouts(stack, WEB)).toBe(5);
-    // Twice as long the next time.
+    // The next delay is twice as long.
     await flap(stack, "7");
     clock.move(MINUTE_MS);
     await passes(stack, 2);
@@ -110,7 +110,7 @@ describeReal("a Secret that never stops changing", () => {
     expect(events.filter((each) => each["reason"] === "RestartsSlowed")).toHaveLength(1);
   });
 
-  test("S10: a restart of the agent gives no new budget", async () => {
+  test("a restart of the agent does not reset the budget", async () => {
     const fixture = await openScene();
     await spendBudget(fixture);
     const parent = {
@@ -120,7 +120,7 @@ describeReal("a Secret that never stops changing", () => {
       name: `lockstep-${fixture.stack.name}`,
     };
     fixture.clock.move(1_000);
-    await eventually("the parent tells of it", async () => {
+    await eventually("the state ConfigMap records it", async () => {
       await fixture.stack.pass();
       return textAt(await admin().get(parent), "data", "restarts")?.includes('"slowed"') === true;
     });
@@ -139,7 +139,7 @@ describeReal("a Secret that never stops changing", () => {
     expect(await countRollouts(stack, WEB)).toBe(5);
   });
 
-  test("S14: dependents are not held for a restart that is put off", async () => {
+  test("a deferred restart does not hold dependents", async () => {
     const after = { annotations: { "lockstep.dev/after": "Deployment.apps/web" } };
     const fixture = await openScene(marked(settings("app", { a: "one" }), after));
     const { stack } = fixture;
@@ -157,7 +157,7 @@ describeReal("a Secret that never stops changing", () => {
     expect(conditionOf(stack, "RestartDue")).toContain("rate-limited");
   });
 
-  test("S10: another Secret of the workload restarts it at once, and takes the last content along", async () => {
+  test("a change of another Secret restarts the workload at once, with the latest content of both", async () => {
     const both = reader("web", "db", "other");
     const fixture = await openScene();
     const { stack } = fixture;

@@ -61,8 +61,8 @@ function workloads(forms: Readonly<Record<string, JsonObject>>): readonly JsonOb
   return Object.entries(forms).map(([name, pod]) => deployment(name, { pod }));
 }
 
-describeReal("by which form a pod uses a Secret or ConfigMap", () => {
-  test("S3: each form in which a pod names a Secret or ConfigMap restarts it once", async () => {
+describeReal("Ways in which a pod uses a Secret or ConfigMap", () => {
+  test("each kind of reference restarts the pod once", async () => {
     const secrets = Object.keys(SECRET_FORMS);
     const maps = Object.keys(CONFIG_FORMS);
     const all = [...workloads(SECRET_FORMS), ...workloads(CONFIG_FORMS)];
@@ -97,7 +97,7 @@ describeReal("by which form a pod uses a Secret or ConfigMap", () => {
       what: "once where the config says so",
       rollouts: 2,
     },
-  ])("S3: a Secret that pulls images restarts $what", async ({ config, rollouts }) => {
+  ])("an image pull Secret restarts $what", async ({ config, rollouts }) => {
     const pod = { containers: [CONTAINER], imagePullSecrets: [{ name: "registry" }] };
     const web = deployment("web", { pod });
     const beside = deployment("beside", { pod: podWithEnv(fromSecret("registry")) });
@@ -110,7 +110,7 @@ describeReal("by which form a pod uses a Secret or ConfigMap", () => {
     expect(await countRollouts(stack, web)).toBe(rollouts);
   });
 
-  test("S3: an optional Secret that is absent is no error; the pods restart when it appears", async () => {
+  test("a missing optional Secret is not an error, and the pods restart when it appears", async () => {
     const pod = podWithEnv(fromSecret("late", { optional: true }));
     const web = deployment("web", { pod });
     const stack = await openInSync([web], []);
@@ -122,7 +122,7 @@ describeReal("by which form a pod uses a Secret or ConfigMap", () => {
     expect(await countRollouts(stack, web)).toBe(2);
   });
 
-  test("S3: pods that wait for a Secret are not restarted when it comes: they start with it", async () => {
+  test("pods that wait for a required Secret are not restarted when it appears", async () => {
     const web = deployment("web", { pod: podWithEnv(fromSecret("late")) });
     const stack = await openInSync([web], []);
     await create(stack, secret("late", { a: "one" }));

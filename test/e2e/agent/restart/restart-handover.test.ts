@@ -54,8 +54,8 @@ function withChecksum(checksum: string | undefined, image = "web:1.0.0"): JsonOb
   });
 }
 
-describeReal("restarts that another tool made so far", () => {
-  test("S9/B20: a workload that Reloader restarted is taken over without a restart, and restarts by Lockstep from then on", async () => {
+describeReal("Taking over restarts from another tool", () => {
+  test("a workload that Reloader restarted is taken over without a restart, and Lockstep restarts it afterwards", async () => {
     const stack = await openTestStack({ config: [SHORT_WINDOW] });
     await create(stack, secret("db", { a: "one" }, {}));
     await create(stack, marked(WEB, { annotations: AUTO }));
@@ -93,7 +93,7 @@ describeReal("restarts that another tool made so far", () => {
     expect(textAt(listAt(container, "env")[0], "name")).toBe("STAKATER_DB_SECRET");
   });
 
-  test("S12: a checksum annotation of Git beside a label: one rollout for both, and it goes with a change that rolls anyway", async () => {
+  test("a checksum annotation and a watched Secret cause one rollout together", async () => {
     const stack = await openInSync([secret("db", { a: "one" }), withChecksum("one")], []);
     await stack.commit(manifestFiles(secret("db", { a: "two" }), withChecksum("two")));
     await passUntilRolled(stack, [WEB], 2);

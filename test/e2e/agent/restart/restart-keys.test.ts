@@ -18,7 +18,7 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 
 const WEB = reader("web", "db");
 
-/** A place at which two meet before either goes on, so many times. */
+/** A barrier for two callers, which works `meetings` times. */
 function barrier(meetings: number): () => Promise<void> {
   let left = meetings;
   let other: (() => void) | undefined;
@@ -65,11 +65,11 @@ async function annotationsOf({ namespace }: TestStack): Promise<JsonObject> {
 
 describeReal("the digest keys that two agents share", () => {
   test.each([
-    // Both are refused for the namespace, both make it, and both try again.
+    // Both fail on the missing namespace, create it, and retry.
     { what: "and their namespace", meetings: 2, isThere: false },
     { what: "in a namespace that is there", meetings: 1, isThere: true },
   ])(
-    "S9: two agents make the keys $what: one ring, which both use at once",
+    "two agents that create the keys $what both use the same set",
     async ({ meetings, isThere }) => {
       const made = await freshNamespace("agent");
       const agentNamespace = isThere ? made : `${made}-new`;

@@ -68,8 +68,8 @@ async function consumersOf(stack: TestStack): Promise<readonly string[]> {
   return found.answer.consumers.map((each) => `${shortId(each.id)} ${each.effect}: ${each.why}`);
 }
 
-describeReal("kinds that are not Kubernetes' own, or have no pods that are replaced", () => {
-  test("S1: a custom kind restarts by an annotation on its pod template, wherever the config says that it is", async () => {
+describeReal("Custom kinds, and kinds whose pods are not replaced", () => {
+  test("a custom kind restarts through the pod template at its configured path", async () => {
     await serveGuest("Engine");
     const stack = await openWith(
       [ENGINE],
@@ -91,7 +91,7 @@ describeReal("kinds that are not Kubernetes' own, or have no pods that are repla
     ]);
   });
 
-  test("S1: Jobs, CronJobs, Elastic kinds and a custom kind without a word in the config are never written; those whose pods are found are named as consumers", async () => {
+  test("Jobs, CronJobs, Elastic kinds and unconfigured custom kinds are not restarted, and are listed as consumers where their pods are found", async () => {
     await serveGuest("Engine");
     const others = [ENGINE, job("Job"), job("CronJob"), SEARCH];
     const stack = await openWith([WEB, ...others], "secrets: { window: 300ms }");

@@ -45,7 +45,7 @@ async function label(stack: TestStack): Promise<void> {
   await untilSeen(stack, target);
 }
 
-/** Of the Secret that was not there, one by one. */
+/** The number of gets of the Secret `late` since the mark. */
 async function readsOf(stack: TestStack, mark: number): Promise<number> {
   const entries = await auditSince(mark, { user: stack.user.name, namespace: stack.namespace });
   return entries.filter(
@@ -53,8 +53,8 @@ async function readsOf(stack: TestStack, mark: number): Promise<number> {
   ).length;
 }
 
-describeReal("a Secret that was not there, comes without a label and gets one later", () => {
-  test("S8: pods that started without it restart exactly once", async () => {
+describeReal("An optional Secret that is created without a label and labelled later", () => {
+  test("pods that started without it restart exactly once", async () => {
     const stack = await openWithout();
     await create(stack, secret("late", { a: "one" }, {}));
     await passes(stack, 3);
@@ -74,25 +74,22 @@ describeReal("a Secret that was not there, comes without a label and gets one la
       what: "another Secret",
       replace: async (stack: TestStack) => setData(stack, "db", { a: "two" }),
     },
-  ])(
-    "S8: pods that $what replaced since then know it, and restart no more",
-    async ({ replace }) => {
-      const stack = await openWithout();
-      await create(stack, secret("late", { a: "one" }, {}));
-      await replace(stack);
-      await passUntilRolled(stack, [WEB], 2);
-      await passes(stack, 2);
-      await label(stack);
-      await passes(stack, 5);
-      expect(await countRollouts(stack, WEB)).toBe(2);
-      await setData(stack, "late", { a: "two" });
-      await passUntilRolled(stack, [WEB], 3);
-      await passes(stack, 3);
-      expect(await countRollouts(stack, WEB)).toBe(3);
-    },
-  );
+  ])("pods that $what has replaced since then do not restart again", async ({ replace }) => {
+    const stack = await openWithout();
+    await create(stack, secret("late", { a: "one" }, {}));
+    await replace(stack);
+    await passUntilRolled(stack, [WEB], 2);
+    await passes(stack, 2);
+    await label(stack);
+    await passes(stack, 5);
+    expect(await countRollouts(stack, WEB)).toBe(2);
+    await setData(stack, "late", { a: "two" });
+    await passUntilRolled(stack, [WEB], 3);
+    await passes(stack, 3);
+    expect(await countRollouts(stack, WEB)).toBe(3);
+  });
 
-  test("S3: it is asked for once when pods are replaced without it, and its coming restarts them", async () => {
+  test("it is read once when pods are replaced without it, and its creation restarts them", async () => {
     const stack = await openWithout();
     const mark = await auditMark();
     await setData(stack, "db", { a: "two" });

@@ -16,7 +16,7 @@ import { passes } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 describeReal("a Secret that many workloads use", () => {
-  test("rollAtOnce: no more workloads roll at the same time than the config says", async () => {
+  test("rollAtOnce limits the number of concurrent rollouts", async () => {
     const names = ["a", "b", "c", "d"];
     const all = names.map((name) => reader(name, "db"));
     const stack = await openInSync(all, [secret("db", { x: "one" })], {
@@ -33,7 +33,7 @@ describeReal("a Secret that many workloads use", () => {
     expect(most).toBe(1);
   });
 
-  test("rollAtOnce: all of them get the next content at once: it may be what they need", async () => {
+  test("rollAtOnce does not delay new content for workloads that are already rolling", async () => {
     const names = ["a", "b", "c"];
     const all = names.map((name) =>
       deployment(name, {

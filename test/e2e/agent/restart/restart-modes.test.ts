@@ -27,10 +27,10 @@ import { passes, passUntil, writesSince } from "../../../support/stack/follow-st
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const WEB = reader("web", "db");
-/** Not watched at first: then the workload carries nothing about it. */
+/** Not watched at first, so the workload has no baseline for it. */
 const DB = secret("db", { password: "one" }, {});
 
-/** Longer than that of the stacks here. */
+/** Longer than `secrets.window` of these stacks. */
 const WINDOW_MS = 400;
 
 async function watchSecret({ namespace }: TestStack): Promise<void> {
@@ -47,7 +47,10 @@ function dueText(stack: TestStack, { objects }: StackStatus): string {
   return due.replaceAll(stack.namespace, "shop");
 }
 
-/** The Secret is watched from now on, seen, and changed: what is told of it, and every write on the stack's objects. */
+/**
+ * Labels the Secret and then changes it. Returns the status message, the planned message and the
+ * writes.
+ */
 async function changeWatched(stack: TestStack): Promise<{
   readonly told: string;
   readonly planned: string;
@@ -59,7 +62,7 @@ async function changeWatched(stack: TestStack): Promise<{
   await passUntil(stack, "the label is seen", () => isFollowed(stack, id));
   await passes(stack, 1);
   await setData(stack, "db", { password: "two" });
-  const status = await passUntil(stack, "it is told", (each) => dueText(stack, each) !== "");
+  const status = await passUntil(stack, "it is reported", (each) => dueText(stack, each) !== "");
   const windowEndsAt = Date.now() + WINDOW_MS;
   await passUntil(stack, "the window is over", () => Date.now() > windowEndsAt);
   await passes(stack, 2);
@@ -79,7 +82,7 @@ function isFollowed({ stack }: TestStack, id: string): boolean {
 
 interface Row {
   readonly what: string;
-  /** Brings a stack that is in sync to where nothing is written. */
+  /** Puts a synced stack into a state in which it writes nothing. */
   readonly leave: (stack: TestStack) => Promise<TestStack>;
   readonly says: string;
 }
@@ -139,16 +142,19 @@ const ROWS: readonly Row[] = [
   },
 ];
 
-describeReal("a Secret that changes where nothing is written", () => {
-  test.each(ROWS)("S8/F13: $what: nothing restarts, and it is told", async ({ leave, says }) => {
-    const stack = await leave(await openInSync([WEB], [DB]));
-    const { planned, told: reported, writes } = await changeWatched(stack);
-    const expected = `its pods are not restarted ${says}: Secret/shop/db changed`;
-    expect([reported, planned, writes]).toEqual([expected, expected, []]);
-    expect(await countRollouts(stack, WEB)).toBe(1);
-  });
+describeReal("A Secret that changes while its consumer is not enforced", () => {
+  test.each(ROWS)(
+    "$what: nothing restarts, and the status reports that",
+    async ({ leave, says }) => {
+      const stack = await leave(await openInSync([WEB], [DB]));
+      const { planned, told: reported, writes } = await changeWatched(stack);
+      const expected = `its pods are not restarted ${says}: Secret/shop/db changed`;
+      expect([reported, planned, writes]).toEqual([expected, expected, []]);
+      expect(await countRollouts(stack, WEB)).toBe(1);
+    },
+  );
 
-  test("F13: a workload that was only ever observed: it is told, in the text as well; the first sync under enforce restarts nothing", async () => {
+  test("an observed workload reports the pending restart, and the first sync under enforce restarts nothing", async () => {
     const stack = await openTestStack({ config: [SHORT_WINDOW, "mode: observe"] });
     await create(stack, DB);
     await create(stack, WEB);
@@ -171,7 +177,7 @@ describeReal("a Secret that changes where nothing is written", () => {
     await passUntilRolled(enforcer, [WEB], 2);
   });
 
-  test("S8: once a person's skip ends, the change that came meanwhile restarts the pods once", async () => {
+  test("a change during a skip restarts the pods once when the skip ends", async () => {
     const stack = await openInSync([WEB], [DB]);
     const target = targetIn(stack.namespace, WEB);
     await label(target, "lockstep.dev/skip-reconciliation=true");

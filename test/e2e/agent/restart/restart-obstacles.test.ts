@@ -68,7 +68,7 @@ async function untilPhase(
   );
 }
 
-/** Makes passes until the workload has had so many pod templates. */
+/** Runs passes until the workload has had this many pod templates. */
 async function untilRolled(
   stack: TestStack,
   workload: JsonObject,
@@ -85,7 +85,7 @@ async function contentOf(stack: TestStack, workload: JsonObject): Promise<string
   return JSON.stringify(objectAt(live, "spec", "template", "metadata", "annotations") ?? {});
 }
 
-describeReal("which workloads keep restarts of others waiting", () => {
+describeReal("Workloads that do not count toward rollAtOnce", () => {
   test.each([
     { what: "is paused", resting: pausedReader("rests") },
     { what: "waits for OnDelete", resting: setReader("rests", { type: "OnDelete" }) },
@@ -93,7 +93,7 @@ describeReal("which workloads keep restarts of others waiting", () => {
       what: "has a partition",
       resting: setReader("rests", { type: "RollingUpdate", rollingUpdate: { partition: 5 } }),
     },
-  ])("S1: one that $what until a person acts is none of them", async ({ resting }) => {
+  ])("one that $what and needs a manual step", async ({ resting }) => {
     const web = reader("web", "y");
     const stack = await openWith([resting, web], ["secrets: { window: 300ms, rollAtOnce: 1 }"]);
     await untilPhase(stack, [web], "Ready");
@@ -109,7 +109,7 @@ describeReal("which workloads keep restarts of others waiting", () => {
     expect(await countRollouts(stack, web)).toBe(2);
   });
 
-  test("S1: one that stands still for another Secret is none of them, wherever its name stands", async () => {
+  test("one that is stalled after another Secret's change, in any name order", async () => {
     const web = reader("web", "x");
     const all = [brokenReader("a", "y"), web, brokenReader("z", "y")];
     const stack = await openWith(all, [
@@ -122,7 +122,7 @@ describeReal("which workloads keep restarts of others waiting", () => {
     expect(stack.object(idIn(stack.namespace, web))?.blockers).toEqual([]);
   });
 
-  test("S1: all that a Secret broke restart with a better one, though each of them stands still", async () => {
+  test("stalled workloads all restart when their Secret is fixed", async () => {
     const all = ["a", "b", "c"].map((name) => brokenReader(name, "x"));
     const stack = await openWith(all, [
       "secrets: { window: 300ms, rollAtOnce: 1 }",
@@ -139,8 +139,8 @@ describeReal("which workloads keep restarts of others waiting", () => {
   });
 });
 
-describeReal("a dependent of what is to restart", () => {
-  test("S14: a target whose Secret changes in the same commit restarts before its dependent changes", async () => {
+describeReal("A dependent of a restarting workload", () => {
+  test("a target whose Secret changes in the same commit restarts before its dependent changes", async () => {
     const db = reader("db", "db");
     const [app, next] = [1, 2].map((replicas) =>
       marked(deployment("app", { spec: { replicas } }), {

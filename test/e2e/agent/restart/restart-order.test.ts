@@ -37,7 +37,7 @@ async function annotationsOf(stack: TestStack, workload: JsonObject): Promise<Js
   return objectAt(live, "spec", "template", "metadata", "annotations") ?? {};
 }
 
-/** The one digest that the pod template was given. */
+/** The digest in the pod template. */
 async function digestOf(stack: TestStack): Promise<string> {
   const found = Object.entries(await annotationsOf(stack, WEB)).filter(([key]) =>
     key.startsWith(CONTENT),
@@ -56,7 +56,7 @@ function secretAndConsumer(value: string, tag: string): readonly JsonObject[] {
 }
 
 describeReal("restarts among other changes", () => {
-  test("S12: annotations of others and of Git stay on the template, ours is ours alone and no drift", async () => {
+  test("other template annotations stay, and ours has one owner and is not drift", async () => {
     const web = deployment("web", {
       spec: {
         template: {
@@ -99,7 +99,7 @@ describeReal("restarts among other changes", () => {
     ]);
   });
 
-  test("S12: a removed or forged restart annotation is restored without a drift report", async () => {
+  test("a removed or forged restart annotation is restored without a drift report", async () => {
     const stack = await openInSync([WEB], [secret("db", { a: "one" })]);
     await setData(stack, "db", { a: "two" });
     await passUntilRolled(stack, [WEB], 2);
@@ -122,7 +122,7 @@ describeReal("restarts among other changes", () => {
     expect(stack.stack.status.drift).toEqual([]);
   });
 
-  test("S13: a Secret and its consumer of one commit: the Secret first, then one rollout", async () => {
+  test("a commit that changes a Secret and its consumer writes the Secret first, then rolls out once", async () => {
     const stack = await openInSync(secretAndConsumer("one", "1.0.0"), []);
     await passes(stack, 3);
     expect(await countRollouts(stack, WEB)).toBe(1);
@@ -135,7 +135,7 @@ describeReal("restarts among other changes", () => {
     expect(written.map(({ resource }) => resource)).toEqual(["secrets", "deployments"]);
   });
 
-  test("S13: a Secret that alone changes in Git restarts its consumer once", async () => {
+  test("a commit that changes only a Secret restarts its consumer once", async () => {
     const stack = await openInSync([secret("db", { a: "one" }), WEB], []);
     await stack.commit(manifestFiles(secret("db", { a: "two" }), WEB));
     await passUntilRolled(stack, [WEB], 2);
@@ -143,7 +143,7 @@ describeReal("restarts among other changes", () => {
     expect(await countRollouts(stack, WEB)).toBe(2);
   });
 
-  test("S14: a restart shuts the gates of dependents while it rolls, and then opens them", async () => {
+  test("a restart holds dependents until it has rolled out", async () => {
     const slow = deployment("db", {
       spec: {
         strategy: { rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } },
@@ -206,7 +206,7 @@ const MOMENTS: readonly {
 ];
 
 describeReal("a Secret that changes while its consumer restarts", () => {
-  test.each(MOMENTS)("S11: $what: the pods know the last content in the end", async ({ at }) => {
+  test.each(MOMENTS)("$what: the pods end up with the latest content", async ({ at }) => {
     let isArmed = false;
     const changes: (() => Promise<void>)[] = [];
     const stack = await openInSync([WEB], [secret("db", { a: "one" })], {
@@ -223,7 +223,7 @@ describeReal("a Secret that changes while its consumer restarts", () => {
     await setData(stack, "db", { a: "last" });
     await passUntilRolled(stack, [WEB], 2);
     const last = await digestOf(stack);
-    // Not the first one: the template would be that of the first ReplicaSet again.
+    // The first content would reuse the first ReplicaSet.
     await setData(stack, "db", { a: "next" });
     await passUntilRolled(stack, [WEB], 3);
     changes.push(async () => setData(stack, "db", { a: "last" }));

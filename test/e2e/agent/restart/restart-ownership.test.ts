@@ -57,7 +57,7 @@ async function addKey({ agentNamespace: namespace }: TestStack, name: string): P
 
 describeReal("Secrets and ConfigMaps that are not in Git", () => {
   test.each(["labelled", "all"])(
-    "S7: restarts write none of them, and what is theirs stays to the last byte (watch: %s)",
+    "restarts leave them completely unchanged (watch: %s)",
     async (watch) => {
       const mark = await auditMark();
       const config = [`secrets: { window: 300ms, watch: ${watch} }`];
@@ -79,7 +79,7 @@ describeReal("Secrets and ConfigMaps that are not in Git", () => {
 
       expect(await readSources(stack)).toEqual(changed);
       expect(await strayWrites(stack, mark, ["secrets/own"])).toEqual([]);
-      // They would be found.
+      // Shows that the check can find a write.
       expect(await strayWrites(stack, mark, [])).not.toEqual([]);
     },
   );

@@ -36,7 +36,7 @@ async function triesSince(stack: TestStack, mark: number): Promise<number> {
 }
 
 describeReal("a restart that the server refuses", () => {
-  test("S1/A7: a policy against it: it is told, tried less and less often, others go on, and it comes when the policy goes", async () => {
+  test("a policy rejection is reported and retried with backoff, blocks no other restart, and ends with the policy", async () => {
     const clock = movableClock();
     const stack = await openInSync([WEB, OTHER], [DB], {
       config: ["secrets: { window: 0s }"],
@@ -79,7 +79,7 @@ describeReal("a restart that the server refuses", () => {
     expect(stack.stack.status.refusals).toEqual([]);
   });
 
-  test("S1: a quota without room for the new pod: it is told, and goes on when there is room", async () => {
+  test("an exhausted quota is reported, and the rollout continues when there is room", async () => {
     const stack = await openInSync([WEB], [DB], {
       config: ["secrets: { window: 0s }", "gates: { progressDeadline: 1s }"],
     });
@@ -99,7 +99,7 @@ describeReal("a restart that the server refuses", () => {
       () => stack.object(id)?.cause?.message.includes("exceeded quota") === true,
     );
     expect(await countRollouts(stack, WEB)).toBe(2);
-    // The next content is not held up by that: it may be what is needed.
+    // The stall does not delay the next content, which may fix it.
     await change(stack, "three");
     await passUntil(stack, "it has the next", () => stack.object(id)?.conditions.length === 0);
     await admin().patch(quota, { merge: { spec: { hard: { pods: "5" } } } }, { as: "person" });

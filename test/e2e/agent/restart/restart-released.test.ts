@@ -27,7 +27,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 const WEB = reader("web", "db");
 const DB = secret("db", { a: "one" });
 
-/** Marks of sources on the workload itself: its pods do not see them. */
+/** The baseline labels and annotations on the workload, outside its pod template. */
 async function marksOf(stack: TestStack): Promise<readonly string[]> {
   const live = await admin().get(targetIn(stack.namespace, WEB));
   return ["annotations", "labels"]
@@ -36,7 +36,7 @@ async function marksOf(stack: TestStack): Promise<readonly string[]> {
     .filter((key) => key !== "");
 }
 
-/** A workload that a Secret restarted, and that was let go then. */
+/** A workload that was restarted and then released. */
 async function openReleased(): Promise<TestStack> {
   const stack = await openInSync([WEB], [DB], {
     config: ["secrets: { window: 0s }"],
@@ -64,7 +64,7 @@ describeReal("lockstep release of a workload that was restarted", () => {
     { what: "the same content", content: "two" },
     { what: "another content by then", content: "three" },
   ])(
-    "F15/S9: release and managing it again, with $what, roll nothing; the next change does",
+    "releasing it and managing it again with $what rolls nothing, and the next change does",
     async ({ content }) => {
       const stack = await openReleased();
       const given = await givenContents(stack, WEB);
@@ -83,7 +83,7 @@ describeReal("lockstep release of a workload that was restarted", () => {
       await passes(stack, 3);
       expect(await countRollouts(stack, WEB)).toBe(3);
       expect(await givenContents(stack, WEB)).toEqual(given);
-      // Ours again: what Git needs no more goes with a change that rolls anyway.
+      // The annotation is ours again, so the next rollout removes it once it is unused.
       await stack.commit(manifestFiles(deployment("web")));
       await passUntilRolled(stack, [WEB], 4);
       expect(await givenContents(stack, WEB)).toEqual([]);

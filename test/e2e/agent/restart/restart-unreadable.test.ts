@@ -20,7 +20,7 @@ import { interpose } from "../../../support/stack/interpose.ts";
 
 const WEB = reader("web", "db");
 
-/** Reads of one Secret one by one are refused while `isRefusing`; lists and watches of it go on. */
+/** Fails gets of one Secret while `isRefusing`. Lists and watches still work. */
 function refusedReads(name: string): {
   readonly wrapCluster: (cluster: ClusterPort) => ClusterPort;
   isRefusing: boolean;
@@ -41,8 +41,8 @@ function refusedReads(name: string): {
   return state;
 }
 
-describeReal("what the agent may not read, and marks that others take away", () => {
-  test("S11: a restart waits while its Secret may not be read, says so, and comes once", async () => {
+describeReal("Unreadable Secrets and removed baselines", () => {
+  test("a restart is held and reported while its Secret is unreadable, and then happens once", async () => {
     const rights = refusedReads("db");
     rights.isRefusing = false;
     const stack = await openInSync([WEB], [secret("db", { a: "one" })], rights);
@@ -63,7 +63,7 @@ describeReal("what the agent may not read, and marks that others take away", () 
     expect(await countRollouts(stack, WEB)).toBe(2);
   });
 
-  test("S3: an optional Secret that may not be read is told, and not asked for at each pass", async () => {
+  test("an unreadable optional Secret is reported, and not requested on every pass", async () => {
     const rights = refusedReads("late");
     const web = deployment("web", { pod: podWithEnv(fromSecret("late", { optional: true })) });
     const stack = await openInSync([web], [], { config: [SHORT_WINDOW], ...rights });
@@ -76,7 +76,7 @@ describeReal("what the agent may not read, and marks that others take away", () 
     ]);
   });
 
-  test("S9: whoever takes the baseline away restarts nothing, and makes no change go unseen", async () => {
+  test("removing the baseline restarts nothing, and no change is missed", async () => {
     const stack = await openInSync([WEB], [secret("db", { a: "one" })]);
     const target = targetIn(stack.namespace, WEB);
     const marks = objectAt(await admin().get(target), "metadata", "annotations") ?? {};
@@ -97,7 +97,7 @@ describeReal("what the agent may not read, and marks that others take away", () 
     expect(await countRollouts(stack, WEB)).toBe(2);
   });
 
-  test("S6: of 250 Secrets of one workload the first 200 are watched, and it is said of the others", async () => {
+  test("only the first 200 of a workload's 250 Secrets are watched, with a warning", async () => {
     const names = Array.from({ length: 250 }, (_, index) => `db-${index}`);
     const web = reader("web", ...names);
     const stack = await openInSync([web], [secret("db-199", { a: "one" })]);

@@ -28,7 +28,7 @@ const asAdminBecause = "lockstep disown runs with the credentials of its user";
 const SECRETS = [secret("db", { a: "one" }), secret("left", { a: "one" })];
 const DB_ID = { group: "", kind: "Secret", namespace: "", name: "db" };
 
-/** In the form in which Wave writes them. */
+/** An owner reference as Wave writes it. */
 async function ownerOf(stack: TestStack, workload: JsonObject): Promise<JsonObject> {
   const live = await admin().get(targetIn(stack.namespace, workload));
   return {
@@ -61,14 +61,20 @@ async function writesSince(stack: TestStack, mark: number): Promise<readonly str
   return entries.map(briefEntry).filter((each) => each.includes("secrets"));
 }
 
-/** What its own operator writes; the garbage collector takes away owners that are not there. */
+/**
+ * An unrelated owner reference. The owner must exist, or the garbage collector removes the
+ * reference.
+ */
 async function keeperOf(stack: TestStack): Promise<JsonObject> {
   await create(stack, settings("keeper", {}));
   const uid = uidOf(await admin().get(targetIn(stack.namespace, settings("keeper", {}))));
   return { apiVersion: "v1", kind: "ConfigMap", name: "keeper", uid };
 }
 
-/** Beside Wave's owner of the stack's workload: one of another workload, and one that is not in Wave's form. */
+/**
+ * Gives the Secret three owners: Wave's for the stack's workload, Wave's for another workload, and
+ * an unrelated one.
+ */
 async function openOwned(): Promise<{ readonly stack: TestStack; readonly others: JsonObject[] }> {
   const stack = await openInSync([WEB], SECRETS, { asAdminBecause });
   await create(stack, deployment("stranger"));
@@ -79,8 +85,8 @@ async function openOwned(): Promise<{ readonly stack: TestStack; readonly others
   return { stack, others: [ofStranger, keeper] };
 }
 
-describeReal("a Secret that Wave made a property of its consumers", () => {
-  test("S7: only Wave's ownerReference of a workload of the stack goes, by one write, and only because a person says so", async () => {
+describeReal("A Secret with Wave's owner references", () => {
+  test("disown removes only Wave's references to the stack's workloads, in one write", async () => {
     const { stack, others } = await openOwned();
     const before = await readSecret(stack, "db");
     const mark = await auditMark();
@@ -112,7 +118,7 @@ describeReal("a Secret that Wave made a property of its consumers", () => {
     expect(await writesSince(stack, mark)).toHaveLength(1);
   });
 
-  test("S7: what somebody else writes meanwhile is not lost", async () => {
+  test("a concurrent write is not lost", async () => {
     const { stack, others } = await openOwned();
     const web = await ownerOf(stack, WEB);
     const late = [...others.toReversed(), web];
@@ -131,7 +137,7 @@ describeReal("a Secret that Wave made a property of its consumers", () => {
     expect(await ownersOf(stack, "db")).toEqual(others.toReversed());
   });
 
-  test("S7: it stays when its consumer goes; one that Wave still owns goes with it", async () => {
+  test("a disowned Secret survives its consumer's deletion, and one that Wave still owns does not", async () => {
     const stack = await openInSync([WEB, deployment("other")], SECRETS, { asAdminBecause });
     const web = await ownerOf(stack, WEB);
     await own(stack, "db", [web]);

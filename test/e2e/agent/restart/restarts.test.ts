@@ -33,7 +33,7 @@ async function rolloutsOf(stack: TestStack): Promise<readonly number[]> {
 }
 
 describeReal("the content of a Secret changes", () => {
-  test("S1: each workload that uses it in its namespace rolls once, and nothing else does", async () => {
+  test("each consumer in its namespace rolls once, and no other workload does", async () => {
     const workloads = [WEB, QUEUE, PROBE, OTHER];
     const stack = await openInSync(workloads, [secret("db", { password: "one" })]);
     const elsewhere = await openInSync([WEB], [secret("db", { password: "one" })]);

@@ -11,14 +11,14 @@ import { githubHeaders, gitlabHeaders, sendHook } from "../../../support/web/sen
 
 const SECRET = "a secret of hooks";
 
-/** Once in a year: nothing but events wakes this agent. */
+/** A yearly schedule, so that only events trigger a pass. */
 const YEARLY_SCHEDULE = 'schedule: "0 0 1 1 *"';
 
-/** A stack that follows a repository behind https and is in sync, with a listener for hooks. */
+/** A synced stack with an HTTPS repository and a webhook listener. */
 async function openHooked(): Promise<{
   readonly stack: TestStack;
   readonly port: number;
-  /** Questions for the branch's tip. */
+  /** The number of requests for the branch's tip. */
   readonly asked: () => number;
 }> {
   const { folder, source, server } = await hostRepository("an https server");
@@ -47,8 +47,8 @@ async function openHooked(): Promise<{
   };
 }
 
-describeReal("A push that the forge tells of", () => {
-  test("B13: is fetched without waiting for the schedule", async () => {
+describeReal("A push webhook", () => {
+  test("triggers a fetch without waiting for the schedule", async () => {
     const { stack, port } = await openHooked();
     const commit = await stack.commit(manifestFiles(settings("colours", { sky: "grey" })));
     const body = JSON.stringify({
@@ -62,7 +62,7 @@ describeReal("A push that the forge tells of", () => {
     expect(live["data"]).toEqual({ sky: "grey" });
   });
 
-  test("B13: of another repository, or told by somebody without the secret, is not looked for", async () => {
+  test("for another repository or with a wrong secret triggers no fetch", async () => {
     const { port, asked } = await openHooked();
     const before = asked();
     const other = JSON.stringify({ repository: { clone_url: "https://localhost/other.git" } });
@@ -71,13 +71,13 @@ describeReal("A push that the forge tells of", () => {
       await sendHook(port, { body: "{}", headers: gitlabHeaders("guessed") }),
     ];
     expect(answers.map(({ status }) => status)).toEqual([202, 401]);
-    // What those two had asked would have been asked before this.
+    // A fetch for either of those would have preceded this one.
     await sendHook(port, { body: "{}", headers: gitlabHeaders(SECRET) });
     await eventually("the repository is asked", () => asked() > before);
     expect(asked()).toBe(before + 1);
   });
 
-  test("B13: a hundred hooks in a row are a few questions, and the last push of them is seen", async () => {
+  test("a hundred webhooks in a row are rate-limited, and the last push is fetched", async () => {
     const { stack, port, asked } = await openHooked();
     const before = asked();
     const beganAt = Date.now();

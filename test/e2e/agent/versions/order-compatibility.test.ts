@@ -16,7 +16,7 @@ type Marks = (namespace: string) => {
   readonly web: JsonObject;
 };
 
-/** The same order in the words of each tool: db and mq, then web. */
+/** The same order in each tool's annotations: db and mq, then web. */
 const SPELLINGS: Readonly<Record<string, Marks>> = {
   "lockstep.dev/after": () => ({
     db: {},
@@ -49,7 +49,7 @@ const SPELLINGS: Readonly<Record<string, Marks>> = {
 
 describeReal("orders written for other tools", () => {
   test.each(Object.entries(SPELLINGS))(
-    "B12: %s: what comes last is written when the old pods of both others are gone and the new ones are ready",
+    "%s: the last object is written after both others have replaced their pods",
     async (_, marks) => {
       const stack = await openTestStack();
       const written = marks(stack.namespace);
@@ -70,37 +70,30 @@ describeReal("orders written for other tools", () => {
   test.each([
     ["holds", {}, "hold"],
     ["with @none does not hold", { "lockstep.dev/after": "Deployment.apps/one@none" }, "keep"],
-  ])(
-    "B12: a wave that rolls out %s a later one across an unchanged wave",
-    async (_, after, action) => {
-      const stack = await openTestStack();
-      function files(version: string, first: JsonObject) {
-        const objects = [
-          workload("one", version, first),
-          workload("two", "1.0.0"),
-          marked(workload("three", version), { annotations: after }),
-        ];
-        return manifestFiles(
-          ...objects.map((each, wave) =>
-            marked(each, { annotations: { "argocd.argoproj.io/sync-wave": String(wave) } }),
-          ),
-        );
-      }
-      await stack.commit(files("1.0.0", {}));
-      await stack.sync();
-      await stack.commit(files("2.0.0", { "test.lockstep.dev/ready": "never" }));
-      await passes(stack, 5);
-      expect(stack.stack.status.objects.map((each) => each.action)).toEqual([
-        "keep",
-        "keep",
-        action,
-      ]);
-      await stack.commit(files("2.0.0", {}));
-      expect(await stack.sync()).toMatchObject({ inSync: true, lints: [] });
-    },
-  );
+  ])("a wave that rolls out %s a later one across an unchanged wave", async (_, after, action) => {
+    const stack = await openTestStack();
+    function files(version: string, first: JsonObject) {
+      const objects = [
+        workload("one", version, first),
+        workload("two", "1.0.0"),
+        marked(workload("three", version), { annotations: after }),
+      ];
+      return manifestFiles(
+        ...objects.map((each, wave) =>
+          marked(each, { annotations: { "argocd.argoproj.io/sync-wave": String(wave) } }),
+        ),
+      );
+    }
+    await stack.commit(files("1.0.0", {}));
+    await stack.sync();
+    await stack.commit(files("2.0.0", { "test.lockstep.dev/ready": "never" }));
+    await passes(stack, 5);
+    expect(stack.stack.status.objects.map((each) => each.action)).toEqual(["keep", "keep", action]);
+    await stack.commit(files("2.0.0", {}));
+    expect(await stack.sync()).toMatchObject({ inSync: true, lints: [] });
+  });
 
-  test("B12: a wave that is not ready holds all later ones", async () => {
+  test("a wave that is not ready holds all later ones", async () => {
     const stack = await openTestStack();
     const waves = [
       ["one", "0"],
@@ -135,7 +128,7 @@ function filesOf(marks: ReturnType<Marks>, version: string): ReturnType<typeof m
   );
 }
 
-/** One pod, whose predecessor takes a while to stop: mq's longer than that of db. */
+/** One pod that stops slowly. That of mq takes longer than that of db. */
 function workload(name: string, version: string, annotations: JsonObject = {}): JsonObject {
   const stops = name === "mq" ? "1500ms" : "700ms";
   return deployment(name, {
@@ -151,7 +144,10 @@ function workload(name: string, version: string, annotations: JsonObject = {}): 
   });
 }
 
-/** Commits, waits until all is in sync, and tells what happened; the first two, written together, by name. */
+/**
+ * Commits, syncs, and returns the sequence of events. The first two writes are concurrent, so they
+ * are sorted.
+ */
 async function roll(
   stack: TestStack,
   files: ReturnType<typeof manifestFiles>,

@@ -15,7 +15,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { blockersOf, passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
-/** A database and what dumps it: only when somebody starts it. */
+/** A database, and a CronJob that runs only when the test starts it. */
 function database(version: string): Files {
   return manifestFiles(db(version), cronJob(version));
 }
@@ -44,7 +44,7 @@ function cronJob(version: string): JsonObject {
 
 const STARTED = "dump-29412345";
 
-/** The Job that the controller makes when the time has come, named after that minute. */
+/** The Job that the CronJob controller would create on schedule. */
 function startedBy(cron: JsonObject): JsonObject {
   const { namespace, name } = idOf(cron);
   const owner = { apiVersion: "batch/v1", kind: "CronJob", name, uid: uidOf(cron) };
@@ -57,7 +57,7 @@ function startedBy(cron: JsonObject): JsonObject {
 }
 
 describeReal("CronJobs and versions", () => {
-  test("O17: a target is lowered when the Jobs that its CronJob started with the higher version are gone", async () => {
+  test("a target is downgraded after its CronJob's higher-version Jobs are gone", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const [target, dependent] = [db("2.0.0"), cronJob("2.0.0")];
@@ -78,7 +78,7 @@ describeReal("CronJobs and versions", () => {
     expect(blockersOf(stack, idIn(namespace, target))).toEqual([
       "CronJob/dump VersionAhead wants 1.0.0 has 2.0.0",
     ]);
-    // A Job of the old version never holds the CronJob itself: it ends by itself.
+    // An old Job does not hold the CronJob itself, because it ends on its own.
     expect(stack.object(idIn(namespace, dependent))?.phase).toBe("Ready");
 
     await runKubectl(["delete", "job", STARTED, `--namespace=${namespace}`]);

@@ -23,8 +23,8 @@ import { blockersOf, passes, passUntil, writesSince } from "../../../support/sta
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
-describeReal("versions that go down", () => {
-  test("O17: a commit that lowers all of them goes dependents first, each waited for until it has rolled out", async () => {
+describeReal("Downgrades", () => {
+  test("a commit that downgrades everything rolls out dependents first, one at a time", async () => {
     const stack = await openTestStack();
     const fixture = viewElasticStack(stack);
     const { es, kibana, apm } = fixture;
@@ -43,7 +43,7 @@ describeReal("versions that go down", () => {
       "ApmServer/traces",
       "Kibana/ui",
     ]);
-    // The lowest version is the old one already, but not all of it has got there.
+    // The status reports the lower version, but the rollout is incomplete.
     await rollOut(apm, { count: 2, availableNodes: 1 });
     await passes(stack, 5);
     expect(await briefWrites(stack, mark)).toEqual([`traces ${OLD}`]);
@@ -58,7 +58,7 @@ describeReal("versions that go down", () => {
     await rollOutAll(stack, [es, kibana, apm]);
   });
 
-  test("O17: of workloads the target is lowered when the last pod of the higher dependent is gone", async () => {
+  test("a workload is downgraded after its dependent's last higher-version pod is gone", async () => {
     const stack = await openTestStack();
     await stack.commit(workloads("2.0.0"));
     stack.start();
@@ -74,7 +74,7 @@ describeReal("versions that go down", () => {
     ]);
   });
 
-  test("O17: up in one branch and down in the other, in one commit: each in its own direction, neither waits for the other", async () => {
+  test("an upgrade and a downgrade in separate branches proceed independently", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const targets = ["up", "down"].flatMap((name) => [
@@ -95,7 +95,7 @@ describeReal("versions that go down", () => {
     ]);
   });
 
-  test("O17: a dependent can be rolled back while the upgrade of its target hangs", async () => {
+  test("a dependent can be rolled back while its target's upgrade is stuck", async () => {
     const stack = await openTestStack();
     const fixture = viewElasticStack(stack);
     const { es, kibana } = fixture;
@@ -107,7 +107,7 @@ describeReal("versions that go down", () => {
     await passes(stack, 5);
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(NEW);
 
-    // ApmServer goes with it, and first: it may not be above Kibana.
+    // ApmServer goes first, because it must not be above Kibana.
     const mark = await auditMark();
     await stack.commit(elasticFiles("9.2.0", { kibanaVersion: "9.0.3" }));
     await passUntil(stack, "ApmServer is rolled back", () => fixture.isApplied("ApmServer"));
@@ -121,7 +121,7 @@ describeReal("versions that go down", () => {
     ["found by a dry run before anything is lowered", { preflight: true, lowered: [] }],
     ["found by its write", { preflight: false, lowered: [`traces ${OLD}`, `ui ${OLD}`] }],
   ])(
-    "O17: a downgrade that the server refuses, %s, is told once and asked no more than once in each step of the back-off",
+    "a rejected downgrade, %s, is reported once and retried with backoff",
     async (_, { preflight, lowered }) => {
       const clock = movableClock();
       const config = [`apply: { preflight: ${preflight} }`];
@@ -140,7 +140,7 @@ describeReal("versions that go down", () => {
         return false;
       });
       const attempts: number[] = [];
-      // 30 s, then the double each time, at most 10 min.
+      // The backoff starts at 30 s and doubles, up to 10 minutes.
       for (const seconds of [0, 15, 14, 2, 50, 11, 125, 245]) {
         clock.move(seconds * 1000);
         await passes(stack, 4);
@@ -161,7 +161,7 @@ describeReal("versions that go down", () => {
     },
   );
 
-  test("O17: a dependent can be rolled back while the upgrade of its target is refused", async () => {
+  test("a dependent can be rolled back while its target's upgrade is rejected", async () => {
     const stack = await openTestStack();
     const fixture = viewElasticStack(stack);
     const { es, kibana, apm } = fixture;
@@ -217,7 +217,7 @@ async function briefWrites(stack: TestStack, mark: number): Promise<readonly str
   return written.map(({ name, body }) => `${name} ${textAt(body, "spec", "version") ?? ""}`);
 }
 
-/** Each time the agent asked the server for the downgrade, dry runs too. */
+/** The agent's rejected downgrade requests, including dry runs. */
 async function attemptsOf(stack: TestStack, mark: number): Promise<readonly AuditEntry[]> {
   const { namespace, user } = stack;
   const filter = { namespace, user: user.name, resource: "elasticsearches" };

@@ -26,7 +26,7 @@ const USERNAME = "outside-reader";
 const PASSWORD = "s3cr3t-of-the-outside";
 
 describeReal("targets outside the cluster", () => {
-  test("O12: released by polling when the outside upgrades, with no change in Kubernetes", async () => {
+  test("polling opens the gate after an external upgrade, without any change in Kubernetes", async () => {
     const { stack, server, kibana } = await openScene({ poll: "2s" });
     server.handle = respondWithVersion(OLD);
     await stack.commit(kibanaFiles(OLD));
@@ -37,7 +37,7 @@ describeReal("targets outside the cluster", () => {
       heldBy(stack).includes(`Secret/outside VersionBehind wants ${NEW} has ${OLD}`),
     );
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(OLD);
-    // Whatever is written of being held was written: from now on nothing but the outside changes.
+    // Waits until the hold is recorded, so that only the external server changes afterwards.
     await eventually("all is quiet", async () => {
       const mark = await auditMark();
       const before = server.requests.length;
@@ -51,7 +51,7 @@ describeReal("targets outside the cluster", () => {
     expect(server.requests.every((each) => each === `/ Basic ${basic()}`)).toBe(true);
   });
 
-  test("O12: nobody is asked while nothing waits, and the Secret is only read", async () => {
+  test("the server is not polled while nothing waits, and the Secret is only read", async () => {
     const { stack, server } = await openScene({ poll: "1s" });
     server.handle = respondWithVersion(NEW);
     const mark = await auditMark();
@@ -82,7 +82,7 @@ describeReal("targets outside the cluster", () => {
     },
     { fails: "host", allow: "es.example", have: "its host is not in external.allow" },
   ])(
-    "O12: $fails holds with ExternalUnreachable, and no credential is told anywhere",
+    "$fails holds with ExternalUnreachable, and no credential is leaked",
     async ({ handle, ca, allow, have }) => {
       const { stack, server } = await openScene({ ca, allow });
       server.handle = handle ?? respondWithVersion(NEW);
@@ -90,10 +90,10 @@ describeReal("targets outside the cluster", () => {
       await stack.commit({ ...kibanaFiles(NEW), ...manifestFiles(settings()) });
       const held = `Secret/outside ExternalUnreachable wants ${NEW} has ${have}`;
       await passUntil(stack, "Kibana is held", () => heldBy(stack).includes(held));
-      // A report is written of drift only; with it, it tells of what is held.
+      // Only drift causes a report, which then also lists the held objects.
       const person = { as: "kubectl-edit" };
       await admin().patch(settingsOf(stack), { merge: { data: { x: "theirs" } } }, person);
-      await passUntil(stack, "the edit is taken back", ({ drift }) => drift.length > 0);
+      await passUntil(stack, "the edit is reverted", ({ drift }) => drift.length > 0);
       await passes(stack, 2);
       const { markdown, report, messages } = await readReportBranch(stack);
       expect([markdown, JSON.stringify(report)]).toEqual([
@@ -124,7 +124,7 @@ describeReal("targets outside the cluster", () => {
     },
   );
 
-  test("O12: a name that leads to this machine is refused, although the configuration lists it", async () => {
+  test("a host name that resolves to loopback is rejected, even if the configuration allows it", async () => {
     const { stack, server } = await openScene({ host: "localhost", allow: "localhost" });
     server.handle = respondWithVersion(NEW);
     await stack.commit(kibanaFiles(NEW));
@@ -135,7 +135,7 @@ describeReal("targets outside the cluster", () => {
     expect(server.requests).toEqual([]);
   });
 
-  test("O12: without a Secret it waits for one; when it comes it is asked at once", async () => {
+  test("a missing Secret holds the dependent, and its creation triggers a query at once", async () => {
     const { stack, server, createSecret } = await openScene({ hasSecret: false, poll: "1h" });
     server.handle = respondWithVersion(NEW);
     await stack.commit(kibanaFiles(NEW));
@@ -146,7 +146,7 @@ describeReal("targets outside the cluster", () => {
     await stack.until("Kibana is applied", () => isAt(stack, NEW));
   });
 
-  test("O12: a Secret in Git is applied first, at its first commit and when it leads elsewhere", async () => {
+  test("a Secret in Git is applied first, both initially and when its URL changes", async () => {
     const { stack, server, secret, kibana } = await openScene({ hasSecret: false });
     const other = await startVersionServer();
     server.handle = respondWithVersion(OLD);
@@ -164,7 +164,7 @@ describeReal("targets outside the cluster", () => {
     expect(other.requests.length).toBeGreaterThan(0);
   });
 
-  test("O12: a preview asks once, too", async () => {
+  test("a preview also queries the server once", async () => {
     const { stack, server } = await openScene();
     server.handle = respondWithVersion(OLD);
     await stack.commit(kibanaFiles(NEW));
@@ -184,7 +184,7 @@ interface Fixture {
   readonly createSecret: () => Promise<void>;
 }
 
-/** A stack that may ask a server of this machine, which the Secret `outside` describes. */
+/** A stack that may query a local server, which the Secret `outside` describes. */
 async function openScene({
   poll = "1s",
   host = "127.0.0.1",

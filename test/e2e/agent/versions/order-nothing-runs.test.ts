@@ -23,9 +23,9 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 const NOTHING = "NothingRuns: it is scaled to 0; gates use the version in its live spec";
 
-describeReal("targets of which nothing runs", () => {
+describeReal("Targets that are scaled to zero", () => {
   test.each(["Deployment", "StatefulSet"])(
-    "O15: a %s with replicas 0 counts at the version of its live spec; its dependent goes on, and the status says that nothing runs",
+    "a %s with no replicas counts at its live spec's version, and the status reports that nothing runs",
     async (kind) => {
       const stack = await openTestStack();
       const { namespace } = stack;
@@ -40,7 +40,7 @@ describeReal("targets of which nothing runs", () => {
       await passUntil(stack, "in sync", ({ inSync }) => inSync);
       expect((await writesSince(stack, mark)).map(({ name }) => name)).toEqual(["db", "api"]);
 
-      // It is for what is scaled to nothing only.
+      // The condition applies only at zero replicas.
       await stack.commit(manifestFiles(...pair(kind, { version: "2.0.0", replicas: 1 })));
       await passUntil(stack, "it runs", ({ inSync }) => inSync);
       expect(stack.object(db)?.version.running).toEqual(["2.0.0"]);
@@ -48,7 +48,7 @@ describeReal("targets of which nothing runs", () => {
     },
   );
 
-  test("O15: scaled to 0 with the upgrade: the old pods count until the last one is gone", async () => {
+  test("when an upgrade also scales to zero, the old pods count until they are gone", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const [db, api] = pair("Deployment", { version: "1.0.0", replicas: 2 });
@@ -78,7 +78,7 @@ describeReal("targets of which nothing runs", () => {
     expect(textAt(stored, "spec", "template", "spec", "containers", 0, "image")).toBe("api:2.0.0");
   });
 
-  test("O15: Elasticsearch with count 0 says no version and counts at that of its spec, once its operator has seen it", async () => {
+  test("Elasticsearch with count 0 counts at its spec's version once its operator has observed it", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const es = elasticTarget("Elasticsearch", namespace, "logs");
@@ -95,7 +95,7 @@ describeReal("targets of which nothing runs", () => {
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
     expect(conditionsOf(stack, id)).toEqual([NOTHING]);
 
-    // The old version that its status still names runs nowhere, but the operator has not seen the new spec.
+    // The old version in the status no longer runs, but the operator has not observed the new spec.
     await rollOut(es, { version: OLD });
     const next = await stack.commit(elastic(NEW));
     await passUntil(stack, "Elasticsearch is written", ({ writes }) => writes === 3);
@@ -110,7 +110,7 @@ describeReal("targets of which nothing runs", () => {
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(NEW);
   });
 
-  test("O15: so does one that Git does not have, whose status still names the version of before", async () => {
+  test("the same holds for an Elasticsearch outside Git whose status has the old version", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const es = elasticTarget("Elasticsearch", namespace, "logs");

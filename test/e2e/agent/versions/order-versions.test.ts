@@ -15,7 +15,7 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 const MINOR =
   "{ kind: Kibana.kibana.k8s.elastic.co, field: spec.elasticsearchRef, target: Elasticsearch.elasticsearch.k8s.elastic.co, compare: minor }";
 
-/** What Kibana wants, what Elasticsearch runs (its spec says the same), and what comes of it. */
+/** Kibana's desired version, Elasticsearch's running version, and the expected result. */
 const FULL = `
   8.1.0          | 8.1.0          | applied
   8.1.0          | 8.1.1          | applied
@@ -35,7 +35,7 @@ const FULL = `
   8.1.0          | 8              | VersionUnknown wants 8.1.0 has 8 may be above or below 8.1.0; use a more specific version
 `;
 
-/** The same by Elastic's own rule: major and minor count. */
+/** The same table for Elastic's own rule, which compares only major and minor. */
 const BY_MINOR = `
   8.1.1          | 8.1.0          | applied
   8.1.0          | 8.1.0-SNAPSHOT | applied
@@ -44,15 +44,15 @@ const BY_MINOR = `
   8.1.0          | latest         | VersionUnknown wants 8.1.0 has latest is not a valid version
 `;
 
-describeReal("versions on an edge of the server", () => {
+describeReal("Version comparison on the real server", () => {
   test.each([
     ["full semver", { config: [], table: FULL }],
     ["compare: minor", { config: [`associations: [${MINOR}]`], table: BY_MINOR }],
-  ])("O7: by %s each pair comes to what is documented", async (_, { config, table }) => {
+  ])("with %s, each pair gives the documented result", async (_, { config, table }) => {
     const rows = parseTable(table);
     const stack = await openTestStack({ config });
     const { namespace } = stack;
-    // Each Elasticsearch is somebody else's and has rolled out whatever it says.
+    // Each Elasticsearch is outside Git and has finished rolling out.
     await Promise.all(
       rows.map(async ([, runs = ""], index) => {
         const name = `es-${index}`;

@@ -9,15 +9,15 @@ const SCENARIOS = sampleSeeds().map((seed) => {
   return [seed, briefScenario(scenario), scenario] as const;
 });
 
-describeReal("a sample of drawn stories", () => {
-  // Each of them waits for pods most of its time.
-  describe.concurrent("played side by side", () => {
+describeReal("Random version scenarios", () => {
+  // They mostly wait for pods.
+  describe.concurrent("run concurrently", () => {
     test.for(SCENARIOS)(
-      "B2: seed %i on the real server: %s",
+      "seed %i on the real server: %s",
       { timeout: 240_000 },
       async ([_seed, _brief, scenario], { onTestFinished }) => {
         const { faults, judged, trace } = await runScenario(scenario, onTestFinished);
-        // The trace is long: only where it is needed.
+        // The trace is long, so it is printed only on failure.
         if (faults.length > 0) throw new Error([...faults, ...trace].join("\n"));
         expect(judged).toBeGreaterThan(0);
       },

@@ -1,14 +1,14 @@
 import { type History, hasHiddenPods, isSettled } from "./history.ts";
 import type { Observation } from "./observation.ts";
 
-/** What the last commit wants of an object. */
+/** An object's desired state in the last commit. */
 export interface Wanted {
   readonly name: string;
   readonly version: number;
   readonly size: number;
 }
 
-/** What is not as the last commit wants it, or not at rest; empty in the end. */
+/** Describes each object that differs from the last commit or has not settled. */
 export function findMismatches(history: History, wanted: readonly Wanted[]): readonly string[] {
   return wanted.flatMap((each) => {
     const object = history.latest(each.name);

@@ -13,17 +13,17 @@ const ABSENT: Running = {
 };
 
 /**
- * All that the watches have told of one namespace, in the order in which the store wrote it. What an object ran can be asked
- * for every revision of the store.
+ * All watch events of one namespace, in etcd's order. It can return the versions that an object ran
+ * at any revision.
  */
 export class History {
   readonly #objects = new Map<string, Observation[]>();
-  /** By owner, then by uid: the next pod of a StatefulSet has the name of the last. */
+  /** By owner, then by uid, because a StatefulSet reuses pod names. */
   readonly #pods = new Map<string, Map<string, Observation[]>>();
   readonly #listeners = new Set<() => void>();
   #count = 0;
 
-  /** How many sights there were so far. */
+  /** The number of observations so far. */
   get count(): number {
     return this.#count;
   }
@@ -39,7 +39,7 @@ export class History {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Waits until what was seen satisfies the check, or time is over. */
+  /** Waits until the check passes or the timeout expires. */
   async until(check: () => boolean, timeoutMs: number): Promise<void> {
     if (check()) return;
     const waiting = new AbortController();
@@ -59,17 +59,17 @@ export class History {
     return this.#objects.get(name) ?? [];
   }
 
-  /** The object as it is, as far as is known. */
+  /** The latest observation of the object. */
   latest(name: string): Observation | undefined {
     return this.at(name, Number.POSITIVE_INFINITY);
   }
 
-  /** The object as it was at a revision of the store; `undefined` when it was not there. */
+  /** The object at an etcd revision, or `undefined` if it did not exist. */
   at(name: string, revision: number): Observation | undefined {
     return standing(this.observationsOf(name), revision);
   }
 
-  /** Its pods that were there at a revision, those that end too. */
+  /** The object's pods at a revision, including terminating ones. */
   podsAt(name: string, revision: number): readonly Observation[] {
     return [...this.#podsOf(name).values()].flatMap((list) => standing(list, revision) ?? []);
   }
@@ -82,21 +82,22 @@ export class History {
       : boundsOf([object.version, ...this.podsAt(name, revision).map((pod) => pod.version)]);
   }
 
-  /** Every revision from one to another at which something of an object changed, the first one too. */
+  /** `from`, and every revision up to `to` at which the object or its pods changed. */
   momentsOf(name: string, from: number, to: number): readonly number[] {
     const revisions = this.changesOf(name).map(({ revision }) => revision);
     return [from, ...revisions.filter((each) => each > from && each <= to)];
   }
 
-  /** Every sight of an object and of its pods. */
+  /** Every observation of an object and its pods. */
   changesOf(name: string): readonly Observation[] {
     const all = [this.observationsOf(name), ...this.#podsOf(name).values()].flat();
     return all.toSorted((a, b) => a.revision - b.revision);
   }
 
   /**
-   * The operator tells the lowest version as soon as it changes. Of the highest it tells only the end: until it says that all
-   * is done, a pod may run anything that was asked for since it last said so.
+   * The operator reports the lowest running version immediately, but the highest only when the
+   * rollout ends. Until then, a pod may run any version that was requested since the object last
+   * settled.
    */
   #hiddenAt(object: Observation, revision: number): Running {
     const observations = this.observationsOf(object.name).filter(
@@ -118,12 +119,12 @@ export class History {
   }
 }
 
-/** The pods of the Elastic kinds are the operator's secret. */
+/** The Elastic kinds have no visible pods, only a status. */
 export function hasHiddenPods({ kind }: Observation): boolean {
   return kind !== "Deployment" && kind !== "StatefulSet";
 }
 
-/** The operator says that all pods run what is asked for. */
+/** Whether the operator reports that all pods run the desired version. */
 export function isSettled(object: Observation): boolean {
   return (
     object.phase === "Ready" &&

@@ -3,7 +3,7 @@ import { Agent, request } from "undici";
 import { History } from "./history.ts";
 import { parseObservation } from "./observation.ts";
 
-/** Where the API server is, and as whom to ask it. */
+/** The address of the API server and the credentials for it. */
 export interface ServerAddress {
   readonly url: string;
   /** PEM text. */
@@ -11,10 +11,10 @@ export interface ServerAddress {
   readonly token: string;
 }
 
-/** The watches of one namespace while they run. */
+/** The running watches of one namespace. */
 export interface WatchedNamespace {
   readonly history: History;
-  /** Why the history is not whole; empty when it is. */
+  /** Watch failures, which leave gaps in the history. */
   readonly faults: readonly string[];
   stop(): Promise<void>;
 }
@@ -29,8 +29,8 @@ const COLLECTIONS = [
 ] as const;
 
 /**
- * Watches all that a story can change. A watch tells each write that the store has made, none left out and in their order;
- * whatever breaks one is a fault.
+ * Watches every kind that a scenario changes. A watch delivers every write in order, so any
+ * interruption is reported as a failure.
  *
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
  */

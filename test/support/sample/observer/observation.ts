@@ -42,21 +42,24 @@ const EVENT = z.object({ type: z.enum(["ADDED", "MODIFIED", "DELETED"]), object:
 
 /** An object or a pod as the server stored it at one revision. */
 export interface Observation {
-  /** The store counts all its writes, of all kinds, in one row: who has the lower number was first. */
+  /** The resourceVersion. etcd numbers the writes of all kinds in one sequence. */
   readonly revision: number;
-  /** When the observer was told, in epoch milliseconds: the server could be asked for it since then at the latest. */
+  /**
+   * When the watch event arrived, in epoch milliseconds. Any later read returns this version or a
+   * newer one.
+   */
   readonly arrivedAt: number;
   readonly kind: string;
   readonly name: string;
   readonly uid: string;
   readonly isGone: boolean;
-  /** Of a pod: whose it is. */
+  /** The name of a pod's workload. */
   readonly app: string;
-  /** The minor version that it wants; of a pod that it runs. */
+  /** The desired minor version or, for a pod, the running one. */
   readonly version: number;
   readonly size: number | undefined;
   readonly isMarked: boolean;
-  /** Names of the objects to which it says it has a lockstep edge. */
+  /** The names of its lockstep targets. */
   readonly targets: readonly string[];
   /** The commit that it carries. */
   readonly commit: string;
@@ -66,7 +69,10 @@ export interface Observation {
   readonly phase: string;
 }
 
-/** Reads a line of a watch. Any other answer than an event of an object throws: the history would have a hole. */
+/**
+ * Parses a line of a watch. Throws on anything but an object event, because the history would have
+ * a gap.
+ */
 export function parseObservation(line: string, arrivedAt: number): Observation {
   const { type, object } = EVENT.parse(JSON.parse(line));
   const { kind, metadata, spec, status } = object;
@@ -96,17 +102,20 @@ function tagOf({ spec }: Stated): string {
   return first?.image.split(":")[1] ?? "";
 }
 
-/** By reference, and by `Deployment.apps/o1@lockstep, …`: names alone, since no two objects of a story share one. */
+/**
+ * Reads targets from references and from `Deployment.apps/o1@lockstep, …`. Names are unique within
+ * a scenario.
+ */
 function targetsOf({ metadata, spec }: Stated): readonly string[] {
   const after = metadata.annotations["lockstep.dev/after"];
   const named = [...after.matchAll(/\/([\w-]+)@lockstep/g)].flatMap(([, name]) => name ?? []);
   return [spec.elasticsearchRef, spec.kibanaRef].flatMap((each) => each?.name ?? []).concat(named);
 }
 
-/** What the stories' other people write, and nobody else. */
+/** A `revisionHistoryLimit` that only foreign edits write. */
 export const EDITED_LIMIT = 3;
 
-/** The versions of a story are `9.1.0`, `9.2.0` and so on. */
+/** Scenarios use the versions `9.1.0`, `9.2.0` and so on. */
 function minorOf(version: string): number {
   return Number(version.split(".")[1]);
 }

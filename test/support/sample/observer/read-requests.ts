@@ -22,15 +22,15 @@ const BODY = z.object({
 export interface AgentRequest {
   readonly isRead: boolean;
   readonly name: string;
-  /** When the server began to work on it, in epoch milliseconds. */
+  /** When the server received it, in epoch milliseconds. */
   readonly receivedAt: number;
-  /** Of a write: the revision of the object that it replaces; empty when it may create. */
+  /** The resourceVersion that guards a write. Empty if the write may create the object. */
   readonly guard: string;
 }
 
 /**
- * The agent's reads and writes of single objects in one namespace, from the server's audit log. Dry runs are none. The
- * server's answer is not looked at: whether a write was made is what the watches tell.
+ * The agent's reads and writes of single objects in one namespace, from the audit log, excluding
+ * dry runs. Responses are ignored, because the watches show which writes succeeded.
  */
 export async function readRequests(
   log: { readonly path: string; readonly from: number },
@@ -39,7 +39,7 @@ export async function readRequests(
   const requests: AgentRequest[] = [];
   const lines = createInterface({ input: createReadStream(log.path, { start: log.from }) });
   for await (const line of lines) {
-    // Most lines are of others, and long.
+    // Most lines belong to other tests and are slow to parse.
     if (!line.includes(asked.namespace)) continue;
     const entry = ENTRY.parse(JSON.parse(line));
     const { user, objectRef, verb, requestURI } = entry;

@@ -2,13 +2,13 @@ import { type History, hasHiddenPods, isSettled } from "./history.ts";
 import type { Observation } from "./observation.ts";
 import type { AgentRequest } from "./read-requests.ts";
 
-/** All that the observer judges by. */
+/** The input of the observer's checks. */
 export interface Evidence {
   readonly history: History;
   readonly requests: readonly AgentRequest[];
-  /** Revisions that the story's other people made. */
+  /** The revisions that foreign edits produced. */
   readonly foreign: ReadonlySet<number>;
-  /** What Git said at each commit: names of the lockstep targets, by name. */
+  /** For each commit, the names of each object's lockstep targets. */
   readonly commits: ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>;
 }
 
@@ -19,24 +19,24 @@ interface Write {
   readonly request: AgentRequest;
 }
 
-/** What was found, and in how many writes that had a target or a dependent to look at. */
+/** The violations, and the number of checked writes that had a target or a dependent. */
 export interface CheckResult {
   readonly faults: readonly string[];
   readonly judged: number;
 }
 
 /**
- * Judges each write of the agent that raised or lowered a version.
+ * Checks each write of the agent that raised or lowered a version.
  *
- * **Order.** All is ordered by the resourceVersions of one store, in which a write and everything around it has its exact
- * place. Which write is the agent's says the audit log: the one whose guard is the revision that it replaced. A version that
- * changed and that neither the agent nor the story's people wrote is a fault of the observer, and told as one.
+ * **Order.** Events are ordered by resourceVersion, which is total in a single etcd. The audit log
+ * identifies the agent's writes: each is guarded by the revision that it replaced. A version change
+ * by neither the agent nor a foreign edit is reported as an error of the observer.
  *
- * **Races.** No API can tell of several objects at one moment, so somebody else may change a target between the agent's last
- * read of it and the agent's write. The agent is judged by the best that it could have read: by every state from the last one
- * that the observer had been told of before the server received that read, to the last one before the write. What the agent
- * itself wrote to the object in between is no surprise to it. Pods of an old version never come back by themselves, so for
- * whoever goes with the rollouts the best of these states is the last one: it is excused only where a person interfered.
+ * **Races.** The API cannot read several objects atomically, so a target may change between the
+ * agent's last read and its write. A write passes if any state that the agent could have read
+ * justifies it. Those states run from the last one observed before that read, or from the agent's
+ * own later write, up to the checked write. Old pods never return by themselves, so this tolerance
+ * matters only after a foreign edit.
  */
 export function checkWrites(evidence: Evidence): CheckResult {
   const { history } = evidence;
@@ -77,7 +77,7 @@ function findRequest(
   );
 }
 
-/** What is wrong about one edge of a write; `undefined` when nothing is. */
+/** The violation of one edge, or `undefined` if there is none. */
 type Finding = string | undefined;
 
 function checkWrite(write: Write, evidence: Evidence): readonly Finding[] {
@@ -89,7 +89,10 @@ function checkWrite(write: Write, evidence: Evidence): readonly Finding[] {
   return version < floor ? checkDowngrade(write, evidence) : [];
 }
 
-/** The dependent goes up: each target must run at least that version everywhere, and have seen what was asked of it. */
+/**
+ * Before an upgrade, each target must run at least that version everywhere, and must have observed
+ * its spec.
+ */
 function checkUpgrade(write: Write, evidence: Evidence): readonly Finding[] {
   const { after } = write;
   return after.targets.map((target) => {
@@ -104,8 +107,8 @@ function checkUpgrade(write: Write, evidence: Evidence): readonly Finding[] {
 }
 
 /**
- * A target that was given the same commit, and that nobody else touched since. Of kinds whose pods can be seen, the pods
- * tell.
+ * Whether the target got the same commit and had no foreign edit since. Kinds with visible pods are
+ * checked by their pods instead.
  */
 function mustSettle(
   target: string,
@@ -120,7 +123,10 @@ function mustSettle(
   return isPending && isLeftAlone && since.length > 0 && since.every(hasHiddenPods);
 }
 
-/** The target goes down: no dependent may run more, by its own word or by Git's. */
+/**
+ * Before a downgrade, no dependent may run a higher version. Dependents are found in live objects
+ * and in Git.
+ */
 function checkDowngrade(write: Write, evidence: Evidence): readonly Finding[] {
   const { after } = write;
   const newestFirst = [...evidence.commits].toReversed();
@@ -147,7 +153,7 @@ interface State {
   readonly highest: number;
 }
 
-/** Every state of an object by which the agent may have decided a write. */
+/** Every state of an object on which the agent may have based a write. */
 function statesOf(name: string, { after, request }: Write, evidence: Evidence): readonly State[] {
   const { history, requests } = evidence;
   const last = after.revision - 1;
