@@ -162,7 +162,7 @@ export const PAGE_SCRIPTS = [
   "web/page/keep-ages.js",
   "web/page/patch-element.js",
   "web/page/show-edges.js",
-  "core/base/text.js",
+  "core/model/base/text.js",
 ] as const;
 
 /** Reads the static files, keyed by URL path. No other file is ever served. */

@@ -18,7 +18,7 @@ import {
   stackStatus,
 } from "../../../../support/documents/status-builder.ts";
 
-const FOLDER = "../../../../src/core/report";
+const FOLDER = "../../../../../src/core/report";
 
 // Regenerate the schemas with `npm run docs`.
 test.each([
