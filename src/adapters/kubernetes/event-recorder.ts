@@ -10,7 +10,7 @@ import type { ApiClient, ApiResponse } from "./http/client.ts";
 
 /** Identical events within this time increment the count of one Event. */
 const SERIES_MS = 10 * 60_000;
-/** An event with `isSeries` continues for the server's default Event lifetime. */
+/** The same for an event with `isSeries`. It is the API server's default lifetime of an Event. */
 const SLOW_SERIES_MS = 60 * 60_000;
 const SERIES_MAX = 2_000;
 /** The API's limit on `note`. */

@@ -139,7 +139,8 @@ class EditSearch<D extends AdoptableDrift> {
     if (this.#shouldStop()) return "search-limit";
     const goal = findGoal(unit.objects, drift);
     if (typeof goal === "string") return goal;
-    // A working tree may encrypt or substitute what the active revision does not.
+    // Check again: the working tree may encrypt or substitute a value that is plain in the active
+    // revision.
     const reason = findUnadoptable(drift, { manifest: goal.object, includesRights: true });
     if (reason !== undefined) return reason;
     const { file } = goal.object.location;
@@ -230,7 +231,10 @@ async function findValuesEdits(
   return values === undefined ? "render-failed" : valuesEdits(goal, file, values);
 }
 
-/** The last file that is the stack's own and not encrypted. A chart's defaults count only if nothing else uses them. */
+/**
+ * The last values file that is neither shared nor encrypted. The chart's own values.yaml qualifies
+ * only if no other stack or environment uses it.
+ */
 async function findValuesFile(
   chart: string,
   { draft, sharing, valuesFiles }: Repository,

@@ -281,7 +281,7 @@ export class Reconciler {
     return this.status.notEnforcing !== undefined;
   }
 
-  /** Continues from what an earlier run or another leader stored, once per term. @throws {ClusterError} */
+  /** Continues from what an earlier run or another leader stored, once per leadership term. @throws {ClusterError} */
   async restore(): Promise<void> {
     const { term } = this.elector;
     if (this.#restoredTerm === term) return;

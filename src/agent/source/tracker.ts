@@ -69,7 +69,10 @@ export class SourceTracker {
   #unreadableTip: string | undefined;
   /** The last revision that was compared with the one that the cluster records. */
   #compared = "";
-  /** Whether a tip has passed that comparison in this term. Until then, the repository may lag behind the cluster. */
+  /**
+   * Whether a tip has passed that comparison since this replica became the leader. Until then, the
+   * repository may lag behind the cluster.
+   */
   #hasCaughtUp = false;
   /** Why the comparison failed. */
   #hold:

@@ -66,7 +66,11 @@ function withFlagNames(message: string): string {
     .replace("source.url", "the URL");
 }
 
-/** The configuration of `plan` and `sync` for a URL or folder. It prints which cluster that is. @throws {AgentError} */
+/**
+ * Builds the configuration of `plan` and `sync` for a URL or folder, and prints the cluster that it
+ * targets.
+ * @throws {AgentError}
+ */
 export async function loadAdHocConfig(
   options: CommandOptions & { readonly source: SourceArgument },
   commandContext: CommandContext,

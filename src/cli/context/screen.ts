@@ -16,7 +16,10 @@ export function openScreen(
   };
 }
 
-/** For `--log-format json`. Apart from progress, `run` and `sync` write only errors to their screen. */
+/**
+ * A screen for `--log-format json`. It logs each line as an error, because `run` and `sync` write
+ * only errors and progress to their screen.
+ */
 export function openLogScreen(log: LogPort): Screen {
   return {
     log,

@@ -90,7 +90,7 @@ function lineProgress(screen: Screen, now: () => number): Progress {
 interface StatusHistory {
   /**
    * Records the next status of a stack that this process leads. `previous` is `undefined` for the
-   * first one of a term.
+   * first one after this replica becomes the leader.
    */
   next(status: StackStatus): {
     readonly previous: StackStatus | undefined;

@@ -11,7 +11,7 @@ import { findNew } from "../status/descriptions.ts";
 import { findNewDrift, type ProgressTimes } from "./lines.ts";
 
 interface StatusChange {
-  /** `undefined` at the start of this agent's term. */
+  /** `undefined` when this agent has just become the leader. */
   readonly previous: StackStatus | undefined;
   readonly next: StackStatus;
 }

@@ -1,6 +1,9 @@
 import type { CommitRelation } from "../../../ports/source-port.ts";
 
-/** Commits walked on each side; farther apart is `unknown`. */
+/**
+ * The most commits to walk from each side. The relation of commits that are farther apart is
+ * `unknown`.
+ */
 const COMMITS_MAX = 10_000;
 
 /** The parents of a commit, or `undefined` if the commit is not in the local history. */

@@ -110,7 +110,10 @@ export interface AutoscalerEntry {
   readonly items?: string | undefined;
   /** A policy governs the items that have the same set of values. The first item field that is set counts. */
   readonly match?: { readonly policy: string; readonly item: readonly string[] } | undefined;
-  /** Paths from the item, and an expression about the policy. */
+  /**
+   * The scaled fields. `paths` are relative to the item, and `when` is an expression about the
+   * policy.
+   */
   readonly fields: readonly {
     readonly paths: readonly string[];
     readonly when?: string | undefined;

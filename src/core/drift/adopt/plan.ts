@@ -84,7 +84,7 @@ function driftEditOf<D extends AdoptableDrift>(
   const reason = findUnadoptable(drift, { manifest, includesRights });
   if (manifest === undefined) return { drift, reason: reason ?? "no-manifest" };
   if (reason !== undefined) return refuse({ drift, manifest }, reason);
-  // Edits of built manifests need a trial render, which `adoptBuilt` does.
+  // Edits of built manifests need a trial render, which `adoptRenderedDrift` does.
   if (isBuilt(manifest)) return refuse({ drift, manifest }, "kustomize");
   const path = parsePath(drift.path);
   if (path === undefined) return refuse({ drift, manifest }, "unclear-path");

@@ -19,7 +19,10 @@ export interface PlaceholderSubject {
   /** The desired object. */
   readonly body: JsonObject;
   readonly live: JsonObject | undefined;
-  /** The programs that filled it before Git gave it data. By default, those that the live object records. */
+  /**
+   * The field managers that filled the object before Git gave it data. Defaults to those in the
+   * live object's `filled-by` annotation.
+   */
   readonly dataWriters?: readonly string[];
 }
 

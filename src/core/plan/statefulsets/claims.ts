@@ -25,7 +25,9 @@ const NAMES_MAX = 10;
 
 const SIZE = ["spec", "resources", "requests", "storage"] as const;
 
-/** Why a claim does not satisfy a template. `size`: the request that would. */
+/**
+ * Why a claim does not satisfy a template. `size` is set if growing the claim to it would fix that.
+ */
 interface Difference {
   readonly text: string;
   readonly size?: string;
@@ -175,7 +177,10 @@ function sizeOf(claim: Json): string {
   return typeof size === "string" ? size : JSON.stringify(size);
 }
 
-/** A template that names no class accepts any, because a claim gets the default class of its time. */
+/**
+ * Compares the immutable fields. A template without a storage class accepts any, because a claim
+ * gets the class that is the default when it is created.
+ */
 function compareFixed(claim: Json, template: Json): string | undefined {
   const className = textAt(template, "spec", "storageClassName");
   if (className !== undefined && className !== classOf(claim)) {

@@ -5,7 +5,7 @@ import { needsVersion } from "./unversioned.ts";
 
 /** A graph as JSON: what `lockstep graph --output json` prints for each stack. Fields are added, never changed. */
 export interface GraphDocument {
-  /** The objects of the set, by tier and then by id. */
+  /** The objects in Git, sorted by tier and then by id. */
   readonly nodes: readonly {
     readonly id: string;
     readonly tier: number;
@@ -25,7 +25,7 @@ export interface GraphDocument {
      */
     readonly unversioned: boolean;
   }[];
-  /** In each, every object waits for the next and the last for the first. */
+  /** In each cycle, every object waits for the next, and the last waits for the first. */
   readonly cycles: readonly (readonly string[])[];
 }
 

@@ -28,7 +28,10 @@ export function needsVersion({ gate, informational, external }: Edge): boolean {
   return !informational && external === "" && gate.kind !== "exists" && gate.kind !== "ready";
 }
 
-/** The objects whose running version decides a gate. Sync waves and hooks only ask for an order. */
+/**
+ * The objects whose running version decides a gate. Edges from sync waves and hooks do not count,
+ * because they only set an order.
+ */
 export function findVersionGated(edges: readonly Edge[]): ReadonlySet<ObjectKey> {
   const ends = edges
     .filter(

@@ -36,7 +36,10 @@ export function findStallCause(rollout: RolloutStatus): StallCause | undefined {
   );
 }
 
-/** The status of a custom resource names no pod, so one that is merely not ready is worth naming too. */
+/**
+ * Finds the cause among a custom resource's workloads. If none is stuck, it reports an unready pod,
+ * because the resource's own status names no pod.
+ */
 function findOwnedCause(rollout: RolloutStatus): StallCause | undefined {
   const workloads = findWorkloads(rollout).filter((each) => !isOldReplicaSet(each));
   const causes = workloads.flatMap((each) => findStallCause(each) ?? []);

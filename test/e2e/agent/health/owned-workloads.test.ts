@@ -30,7 +30,7 @@ const ROLLOUT = "Rollout.argoproj.io";
 const RABBITMQ = "RabbitmqCluster.rabbitmq.com";
 const READY = { conditions: [{ type: "Ready", status: "True" }] };
 
-/** A clock that moves only when the test says so, so that a slow machine cannot use up a limit. */
+/** A clock that only the test advances, so that a slow machine cannot use up a limit. */
 function stoppedClock(): ClockPort & { advance(durationMs: number): void } {
   let nowMs = realClock.now();
   return {

@@ -13,7 +13,7 @@ import type { PruneCheck, PruneHold, PruneSubject } from "./subject.ts";
  */
 export function checkRollouts({ orphan, inputs, context }: PruneSubject): PruneCheck {
   // Rollouts may be unable to complete until a dead webhook or APIService is gone, so its whole cycle is exempt.
-  // `findUnsettled` separately exempts every admission object, healthy or not, but not the rest of its cycle.
+  // `findUnfinishedRollout` separately exempts every admission object, healthy or not, but not the rest of its cycle.
   if (causesOutage(orphan.object, context)) return PASS;
   const results = findCycleMembers(orphan.key, inputs).map((each) => findRolloutHold(each, inputs));
   const queries = results.flatMap((each) => each.queries);

@@ -52,7 +52,7 @@ export function findOrder(
   };
 }
 
-/** The gated edges by dependent; every key has a list. Their targets may be outside the set. */
+/** The gated edges by dependent; every key has a list. Their targets need not be in Git. */
 function groupByDependent(
   keys: readonly ObjectKey[],
   edges: readonly Edge[],
