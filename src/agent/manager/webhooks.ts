@@ -5,7 +5,7 @@ import { Timer, throttle } from "../runtime/timers.ts";
 /** The shortest time between two fetches that webhooks cause. */
 const SOURCE_INTERVAL_MS = 250;
 
-/** Longer, because forges limit API requests. */
+/** The same for reads of pull requests. It is longer, because forges limit API requests. */
 const FORGE_INTERVAL_MS = 10_000;
 
 /** Routes webhooks to stacks. A payload is not trusted: it only causes a throttled fetch, so a replay does no harm. */

@@ -67,7 +67,7 @@ export async function warnOnApiError<Result>(
   }
 }
 
-/** Attempts at one write while other clients keep updating the object. */
+/** The most attempts at one write while other clients keep updating the object. */
 export const CONFLICTS_MAX = 5;
 
 /** Repeats a read and its guarded write after a conflict. @throws {ClusterError} */

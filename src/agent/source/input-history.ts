@@ -21,7 +21,7 @@ export interface Inputs {
 
 const ENTRIES_MAX = 10;
 
-/** A Secret holds 1 MiB. */
+/** The history is stored in a Secret, which holds at most 1 MiB. */
 const BYTES_MAX = 900_000;
 
 const LABEL = "lockstep.dev/inputs-of";

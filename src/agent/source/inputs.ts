@@ -11,7 +11,7 @@ import type { CheckOutOptions } from "./checkout.ts";
 import { InputHistory, type Inputs, type InputsSetup } from "./input-history.ts";
 import { VariableSources } from "./variable-sources.ts";
 
-/** Secret values that stay masked; the oldest are forgotten first. */
+/** The most secret values that stay masked. The oldest are forgotten first. */
 const SECRETS_MAX = 20_000;
 
 /** The inputs of one checkout. */

@@ -68,7 +68,7 @@ function listLivenessWarning({ watch }: Pick<StackStatus, "watch">): readonly Li
 
 /** The most settled objects that are listed one by one. Above it, each tier only counts them. */
 const SETTLED_MAX = 20;
-/** Columns up to which names are padded. */
+/** Names are padded to at most this many columns. */
 const NAME_COLUMNS_MAX = 60;
 const PHASE_COLUMNS = Math.max(...Object.values(PHASE_NAMES).map((name) => name.length));
 

@@ -1,7 +1,7 @@
 import { groupBy } from "../model/base/group-by.ts";
 import type { Warning } from "./manifest.ts";
 
-/** Locations named after the first one. */
+/** The most locations that a warning names after the first one. */
 const OTHERS_MAX = 3;
 
 /** One warning for each topic, with the number of repeats and the first few locations. */

@@ -16,7 +16,7 @@ import { findLive, type Snapshot } from "./model/snapshot.ts";
 import { findDataLoss } from "./policy/data-loss.ts";
 import { findUnmatchedRules } from "./result/unmatched-rules.ts";
 
-/** One rule can produce a warning for every object. */
+/** The most warnings in a plan. One rule can produce a warning for every object. */
 const WARNINGS_MAX = 200;
 
 /**
@@ -99,7 +99,9 @@ function decideAll(state: PlanState): Decided {
   };
 }
 
-/** Says which data is deleted with an orphan, also while its deletion waits. */
+/**
+ * Adds a note on the data that deleting the orphan would destroy, even while the deletion is held.
+ */
 function withDataLoss(orphan: OrphanPlan, context: PlanContext): OrphanPlan {
   if (orphan.action === "keep") return orphan;
   const key = objectKey(orphan.ref.id);

@@ -78,7 +78,7 @@ function countAll(report: DriftReport, list: "held" | "ignored"): number {
 
 /** With more entries than this, the summary names their managers. */
 const UNSUMMARIZED_ROWS_MAX = 10;
-/** Names in the summary. */
+/** The most managers that the summary names. */
 const NAMES_MAX = 4;
 
 /** Counts the objects, and names the managers with the most changes first. */
@@ -222,7 +222,7 @@ function orphansTable(orphans: NonNullable<DriftReport["orphans"]>): MarkdownTab
   return { columns: ["Object", "Action", "Reason"], rows };
 }
 
-/** Workloads that one line names; the JSON file has all. */
+/** The most workloads that one line names. The JSON file has all of them. */
 const CONSUMERS_MAX = 10;
 
 function restartLine({ at, consumers, source }: RestartStatus): string {

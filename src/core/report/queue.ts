@@ -32,7 +32,7 @@ export const EMPTY_QUEUE: ReportQueue = {
   lastFoundAtMs: undefined,
 };
 
-/** Entries of one report. */
+/** The most entries in one report. */
 export const REPORT_ENTRIES_MAX = 1000;
 
 /** Records the drift of a pass. Drift that is no longer present moves to `passed`. */

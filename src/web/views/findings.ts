@@ -24,7 +24,7 @@ import type { IconName } from "../html/icon.ts";
 import { type Content, element, type PageNode, separated, spaced } from "../html/node.ts";
 import { objectLink, type StackContext } from "./stack-context.ts";
 
-/** Entries of one list; `/status.json` has all. */
+/** The most entries that one list shows. `/status.json` has all of them. */
 const ENTRIES_MAX = 200;
 
 /** Older reverted drift is collapsed. */

@@ -5,7 +5,7 @@ import type { IconName } from "../html/icon.ts";
 import { type Content, element, type PageNode } from "../html/node.ts";
 import { objectLink, type StackContext } from "./stack-context.ts";
 
-/** Steps of one pass that are listed. */
+/** The most steps that are listed for one pass. */
 const STEPS_MAX = 20;
 
 /** The history of passes, newest first. */

@@ -133,7 +133,7 @@ function emptyNote(title: string, text: string): PageNode {
   return element("section", { class: "empty" }, element("h3", {}, title), element("p", {}, text));
 }
 
-/** `/status.json` has all of them. */
+/** The most errors that the page shows. `/status.json` has all of them. */
 const ERRORS_MAX = 50;
 
 /** Lists API errors, validation errors and cycles. */

@@ -42,7 +42,7 @@ interface DecodedBody {
   readonly warnings: readonly string[];
 }
 
-/** Bytes of a body that an error message shows. */
+/** The most bytes of a body that an error message shows. */
 const SHOWN_MAX = 30;
 
 /**

@@ -11,7 +11,7 @@ const ENTRIES_MAX = 500_000;
  */
 const FOLDERS_MAX = 100_000;
 const DEPTH_MAX = 200;
-/** The total over all cached folders. */
+/** The most tree entries that are cached, over all folders. */
 const CACHED_ENTRIES_MAX = 400_000;
 const CACHED_LISTS_MAX = 4;
 

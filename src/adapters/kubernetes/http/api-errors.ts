@@ -121,8 +121,8 @@ function codeOfInvalid(body: JsonObject, message: string): ClusterErrorCode {
     return "conflict";
   }
   if (/may not be more than \d+ bytes/.test(message)) return "too-large";
-  // Other errors may only follow from the immutable field. The dry run of a recreate checks the
-  // rest.
+  // Other causes may be side effects of the immutable field, so one such cause decides. The dry run
+  // of a recreate finds any that are real.
   return causes.some(({ message: why }) => isImmutableMessage(why)) ? "immutable" : "invalid";
 }
 

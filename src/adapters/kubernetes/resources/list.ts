@@ -26,7 +26,7 @@ export interface ListResult {
 const PAGE_SIZE = 500;
 /** A stack has at most 100,000 objects, but a cluster may have more of one kind. */
 const PAGES_MAX = 2_000;
-/** A list starts again when its continue token expires. */
+/** The most attempts at one list. A list starts again when its continue token expires. */
 const ATTEMPTS_MAX = 3;
 
 /**

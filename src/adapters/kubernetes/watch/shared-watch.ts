@@ -21,7 +21,9 @@ interface Subscription {
   readonly onEnd: () => void;
 }
 
-/** Events kept while a subscriber lists. Beyond this it has to start again. */
+/**
+ * The most events that are buffered while a subscriber lists. Beyond this, it has to start again.
+ */
 const BACKLOG_MAX = 20_000;
 
 /**

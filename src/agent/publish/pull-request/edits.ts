@@ -223,8 +223,8 @@ export interface PullRequestInputs {
   readonly report: ReadonlyMap<string, string>;
   readonly wanted: string;
   /**
-   * The ids of drifts that Git has settled at this revision. A pass may still find it,
-   * for example in a held object.
+   * The ids of drifts that Git has settled at this revision. A pass may still report them, for
+   * example on a held object.
    */
   readonly answered: ReadonlySet<string>;
 }

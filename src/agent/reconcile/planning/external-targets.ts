@@ -10,7 +10,7 @@ import {
 import type { StackSetup } from "../../runtime/setup.ts";
 import { pause } from "../../runtime/timers.ts";
 
-/** Per stack. */
+/** The most external targets of one stack. */
 const TARGETS_MAX = 100;
 
 const CONCURRENCY = 16;

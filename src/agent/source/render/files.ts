@@ -34,7 +34,7 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import type { SourceCache } from "./source-cache.ts";
 
-/** Blobs read at the same time. */
+/** The most blobs that are read at the same time. */
 const READS_MAX = 16;
 
 interface SourceOptions {

@@ -35,7 +35,8 @@ export function installManifests(install: Installation): readonly JsonObject[] {
     {
       apiVersion: "v1",
       kind: "ConfigMap",
-      // The prefix keeps tenants out, and the dot avoids the name of any stack's state ConfigMap.
+      // The agent's name as a prefix keeps tenants from writing it, and the dot avoids the name of
+      // any stack's state ConfigMap.
       metadata: { ...metadata, name: `${name}-agent.config` },
       data: { "agent.config.yaml": stringify(config, { compat: "yaml-1.1" }) },
     },

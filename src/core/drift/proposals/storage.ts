@@ -17,8 +17,8 @@ import {
 } from "./proposal.ts";
 
 /**
- * The size limit in the state ConfigMap. A value has at most 1 KiB, so nearly always everything
- * fits.
+ * The size limit of the proposals in the state ConfigMap. A drifted value has at most 1 KiB, so the
+ * limit is rarely reached.
  */
 const TEXT_MAX = 60_000;
 
@@ -31,7 +31,7 @@ const STATES = ["open", "reverted"] as const;
  */
 const jsonText = z.string().max(6_200).exactOptional();
 
-/** The maximum leaves room to add `reports.offer` and still get a valid `Date`. */
+/** The maximum is below that of `Date`, so that adding `reports.offer` still gives a valid date. */
 const timeMs = z.number().min(0).max(8.6e15);
 
 const storedProposal = z.object({
@@ -94,8 +94,8 @@ export interface ProposalBudget {
 }
 
 /**
- * The budget that declined changes leave. Everything in a pull request must fit into the state,
- * since it may be declined too.
+ * The budget that remains after the declined changes. Every change in a pull request must fit into
+ * the state ConfigMap, because it is remembered if it is declined.
  */
 export function findProposalBudget(proposals: ProposalList): ProposalBudget {
   const declined = proposals.filter(({ isDeclined }) => isDeclined).map(proposalText);
@@ -142,7 +142,8 @@ function toStoredProposal({ drift, ...rest }: ProposedChange): z.input<typeof st
   const { id, class: kind, path, desired, live, manager, withheld } = drift;
   return {
     id: objectKey(id),
-    // Earlier releases skip this class. They would read an entry without values as a removal.
+    // A withheld change is stored with the class `missing`, which earlier releases skip. They would
+    // otherwise read an entry without values as a removal.
     ...(withheld === undefined ? { class: kind } : { class: "missing", withheld }),
     path,
     ...(desired === undefined ? {} : { desired: canonicalText(desired) }),

@@ -1,4 +1,4 @@
-/** Symlinks followed for one path, as in Linux. */
+/** The most symlinks that are followed for one path, as in Linux. */
 const LINK_HOPS_MAX = 40;
 
 /** What a path names once all symlinks in it are followed. */

@@ -25,7 +25,7 @@ import {
   type Warning,
 } from "../manifest.ts";
 
-/** Objects in one revision. */
+/** The most objects in one revision. */
 export const OBJECTS_MAX = 100_000;
 const APPLY_SET_PREFIX = "applyset.kubernetes.io/";
 

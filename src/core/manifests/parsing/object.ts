@@ -56,8 +56,8 @@ export function isObjectLike(value: Json): value is JsonObject {
 }
 
 /**
- * One exact identity key is enough. Near misses also occur in other formats, so it takes two, or a
- * variant of `apiVersion`.
+ * Whether a document has `apiVersion`, `kind` or `metadata`. Near misses also occur in other
+ * formats, so misspelt keys count only if there are two, or if one is a variant of `apiVersion`.
  */
 function hasIdentityKeys(value: JsonObject): boolean {
   if (IDENTITY_KEYS.some((key) => Object.hasOwn(value, key))) return true;

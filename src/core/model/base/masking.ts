@@ -30,7 +30,10 @@ const CREDENTIAL_PATTERNS: readonly { readonly shape: RegExp; readonly left: str
   },
 ];
 
-/** `name=x` and `"name":"x"`. With a space after the colon, or the name `key`, it is mostly prose or a reference. */
+/**
+ * Matches `name=x` and `"name":"x"`. It skips `name: x` and the name `key`, which are mostly prose
+ * or references.
+ */
 const ASSIGNMENT = /(?<![\w./-])(?!key\b)([\w./-]{1,320})(?:=|\\?": ?(?=\\?"))/g;
 
 /** A pair such as an `env` entry, as a server quotes it in JSON or Go syntax. */

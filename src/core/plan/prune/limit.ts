@@ -35,7 +35,10 @@ export function explainPruneLimit(
   return `${what}: to confirm pruning, add the commit trailer "${PRUNE_TRAILER}: ${rules.name}"${CONFIRM_COMMAND}lockstep sync --stack ${rules.name} --confirm-prune ${desired.revision.slice(0, 10)}`;
 }
 
-/** Kinds that get a new name with each change, because they are immutable or restart their consumers that way. */
+/**
+ * Kinds that are often renamed with each change, because they are immutable or to restart their
+ * consumers.
+ */
 const RENAMED_KINDS: ReadonlySet<string> = new Set(["ConfigMap", "Secret", "Job.batch"]);
 
 /** @see https://github.com/kubernetes-sigs/kustomize/blob/master/api/hasher/hasher.go */
@@ -45,8 +48,9 @@ const KUSTOMIZE_HASH = /-[24-9bcdfghkmt]{10}$/;
 const GENERATED_SUFFIX = /[-.](?:[a-z]*\d[a-z\d]*|[a-f]{5,})(?:[-.]\d+)*$/;
 
 /**
- * Leaves out the orphans whose name Git still has with another suffix. Only kustomize's hash is certain to mark a version.
- * Other suffixes may also number equal objects, so there each new object stands for one orphan.
+ * Leaves out the orphans that Git has replaced with the same name and another suffix. Only
+ * kustomize's hash certainly marks a version. Other suffixes may just number separate objects, so
+ * each new object then replaces only one orphan.
  */
 function withoutReplaced(orphans: readonly Orphan[], snapshot: Snapshot): readonly Orphan[] {
   const taken = new Set<Manifest>();

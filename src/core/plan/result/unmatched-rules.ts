@@ -25,7 +25,7 @@ interface PathRule {
   readonly where: string;
   readonly kinds: readonly string[];
   readonly names: readonly string[];
-  /** Patterns of `matchesPattern`. */
+  /** A pattern in the syntax of `matchesPattern`. */
   readonly path: string;
   readonly untilMs?: number | undefined;
 }

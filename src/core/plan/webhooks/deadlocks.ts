@@ -17,7 +17,10 @@ import {
 } from "./rejections.ts";
 import { rejects } from "./scope.ts";
 
-/** Rejected writes after which a backend that is still starting counts as down. The backoff makes that about a minute. */
+/**
+ * After this many rejected writes, a backend that is still starting counts as down. With the
+ * backoff, that takes about a minute.
+ */
 const ATTEMPTS_MAX = 6;
 
 type Deadlock = readonly [key: ObjectKey, message: string];

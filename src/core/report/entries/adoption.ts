@@ -48,7 +48,7 @@ function whereOf({ file, line }: { readonly file?: string; readonly line?: numbe
   return file === undefined ? "" : `${file}:${String(line ?? 1)}`;
 }
 
-/** Added plus removed lines. The search takes time in proportion to their square. */
+/** The most added plus removed lines. The search takes quadratic time in their number. */
 const CHANGED_LINES_MAX = 4_000;
 
 /**

@@ -166,7 +166,7 @@ function legacyStateOf({
   return contested ? "contested" : "calm";
 }
 
-/** Paths named in one sentence. */
+/** The most paths that one sentence names. */
 const PATHS_MAX = 5;
 
 /** Lists the paths that the sync stops managing; empty if there are none. */
@@ -193,7 +193,7 @@ export function nameWriter(
   return others === "" ? manager : `${manager} (or ${others})`;
 }
 
-/** Characters of a value that are shown. */
+/** The most characters of a value that are shown. */
 const LENGTH_MAX = 60;
 
 /** Formats a value as JSON, truncated for use in a sentence. */

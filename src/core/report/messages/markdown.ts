@@ -101,7 +101,7 @@ export function breakCommands(text: string): string {
   return text.replaceAll(CI_MARK, "\\u005b").replaceAll(CLOSING, "$1$2\\u0020");
 }
 
-/** Characters of one name in a commit message. */
+/** The most characters of one name in a commit message. */
 const COMMIT_TEXT_MAX = 80;
 
 /**

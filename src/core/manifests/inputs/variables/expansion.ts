@@ -8,7 +8,7 @@ export interface Expansion {
 
 export const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
 
-/** Expressions inside the defaults of other expressions. */
+/** How deeply expressions may be nested in the defaults of other expressions. */
 const DEPTH_MAX = 16;
 
 const ESCAPE_HINT = "$${…} to keep the text as it is";

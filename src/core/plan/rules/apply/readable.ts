@@ -1,7 +1,10 @@
 import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type ObjectSubject, ownBlocker } from "./subject.ts";
 
-/** Holds an object that cannot be read, or whose last applied commit cannot. That commit may be newer than ours. */
+/**
+ * Holds an object if it or its last applied commit cannot be read. That commit may be newer than
+ * the active revision.
+ */
 export function checkReadable({ item }: ObjectSubject): ApplyCheck {
   const { observation, lastApplied } = item;
   if (observation?.kind === "unreadable") {
