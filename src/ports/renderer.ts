@@ -6,7 +6,10 @@ import type { SourcePort } from "./source-port.ts";
 
 /** Turns files of a commit into manifests. Methods throw `RenderError`, or `SourceError` for an outage. */
 export interface Renderer {
-  /** A folder with one of these files belongs to the renderer. The renderer without markers reads single files. */
+  /**
+   * File names that mark a folder for this renderer, such as `Chart.yaml`. Empty for the renderer
+   * of plain files.
+   */
   readonly markers: readonly string[];
   /** Finds the inputs. It runs for every commit, so it must be cheap. */
   prepare(file: SelectedFile, context: RenderContext): Promise<RenderJob>;

@@ -47,7 +47,11 @@ export async function locateSource(
   return { url, path, ref };
 }
 
-/** Opens a push and sends nothing. It cannot see branch protection. @throws {SourceError} */
+/**
+ * Checks push access by starting a push without sending anything. This does not detect branch
+ * protection.
+ * @throws {SourceError}
+ */
 export async function checkPushAccess(
   source: SourceConfig,
   options: RepositoryOptions,

@@ -10,7 +10,10 @@ import type { RevisionIndex } from "./revision-index.ts";
 /** The most Secrets that are read after a new edit. */
 const READS_MAX = 500;
 
-/** Reads the Secrets that the stack's workloads use and no watch shows, because a live edit may contain their values. */
+/**
+ * Reads the unwatched Secrets that the stack's workloads use. Their values may have been pasted
+ * into a live object, and must be known to be masked.
+ */
 export class UnwatchedSecrets {
   readonly #ports: Pick<StackPorts, "cluster" | "digest">;
   /**
@@ -23,7 +26,10 @@ export class UnwatchedSecrets {
     this.#ports = ports;
   }
 
-  /** Empty unless the plan has a new edit. */
+  /**
+   * Returns the Secrets if the plan has a live edit that is new since the last read, and otherwise
+   * none.
+   */
   async read(
     plan: Plan,
     snapshot: Snapshot,

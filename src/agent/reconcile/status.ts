@@ -53,7 +53,7 @@ export class StatusTracker {
     return this.#current;
   }
 
-  /** Continues from a stored status, which records since when each condition has held. */
+  /** Continues from a stored status, so that each condition keeps its start time. */
   restore(status: StackStatus): void {
     const { rollout: _, ...stored } = status;
     const { setup, state } = this.#parts;
@@ -69,7 +69,7 @@ export class StatusTracker {
     this.#current = reuse(this.#current, { ...this.#current, drift });
   }
 
-  /** For a pass without a complete plan. The objects keep their last known state. */
+  /** Records a pass without a complete plan. The objects keep their last known state. */
   markUnknown(details: Partial<StackStatus> = {}): void {
     const { rollout: _, reconciling: __, ...known } = this.#current;
     const { state } = this.#parts;
@@ -81,7 +81,7 @@ export class StatusTracker {
   }
 
   /**
-   * For a pass that could not compare the cluster with Git at all. Records when the state was last
+   * Records a pass that could not compare the cluster with Git at all, and when the state was last
    * known.
    */
   markNotEnforcing(details: Partial<StackStatus> = {}): void {

@@ -83,7 +83,7 @@ function rankOf(result: BlameResult): number {
   return ORDER.indexOf(result.kind) + (isOrphan ? 0.5 : 0);
 }
 
-/** The widest that the manager column is padded to. */
+/** The manager column is padded to at most this width. */
 const MANAGER_COLUMNS_MAX = 40;
 
 /**

@@ -20,8 +20,8 @@ export function resourcePath(
 }
 
 /**
- * Names come from Git. One such as `../../x` must stay a single segment, and RBAC names contain
- * colons.
+ * Escapes a name as one path segment. Names come from Git and may look like `../../x`, and RBAC
+ * names contain colons.
  */
 function escape(segment: string): string {
   const escaped = encodeURIComponent(segment);

@@ -31,8 +31,8 @@ export interface DocumentEdit extends FieldEdit {
 }
 
 /**
- * Drops the check against the old value in Git. That check runs only once, because other edits then
- * change the text.
+ * Drops the check against the old value in Git. It is valid only for the original text, which other
+ * edits then change.
  */
 export function withoutBaseline<Each extends FieldEdit>(edit: Each): Each {
   return { ...edit, desired: undefined, isAddition: false };

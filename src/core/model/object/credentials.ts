@@ -74,7 +74,8 @@ function scopeAt(pointer: string): Scope {
 function enter(scope: Scope, name: string, pairName: string | undefined): Scope {
   if (scope === "selector" || SELECTOR.test(name)) return "selector";
   if (REFERENCE.test(name) || (scope === "reference" && name === "key")) return "reference";
-  // A section `auth` mostly holds settings, unlike the `auth` of a Docker configuration.
+  // A section named `auth` mostly holds settings. Inside a credential, as in a Docker
+  // configuration, `auth` is itself a credential.
   if (name === "auth" && scope !== "credential") return "auth";
   if (pairName !== undefined && PAIR_VALUE.test(name) && isCredentialName(pairName)) {
     return "credential";

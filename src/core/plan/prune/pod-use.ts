@@ -20,7 +20,10 @@ export const USED_BY_PODS: ReadonlySet<string> = new Set([
 /** How often a hold is checked again if no watch reports its end. */
 export const POD_USE_RECHECK_MS = 15_000;
 
-/** The pods of a namespace and their controllers. Unreadable until the query is answered. */
+/**
+ * The pods of a namespace and their controllers. If they have not been listed yet, it returns
+ * `unreadable` and a query.
+ */
 export function listPods(
   namespace: string,
   ref: Orphan["ref"],
@@ -54,7 +57,10 @@ export function findUsedKeys(workload: JsonObject): readonly ObjectKey[] {
   );
 }
 
-/** A terminating pod still runs, and a suspended Job starts when its queue admits it. */
+/**
+ * Whether the object runs pods or may create some. A terminating pod still runs, and a suspended
+ * Job starts when its queue admits it.
+ */
 function runsOrCreatesPods(object: JsonObject): boolean {
   const family = workloadFamilyOf(object);
   if (family === "Pod") return !isFinished(object);

@@ -69,7 +69,10 @@ export interface PassResult {
   /** The results of removing revert-request annotations. */
   readonly answers?: ReadonlyMap<ObjectKey, StepResult>;
   readonly previous: StackStatus;
-  /** People may have pasted these into objects that hold no secret in Git. */
+  /**
+   * Known secret values to mask. Users may have pasted them into objects that hold no secret in
+   * Git.
+   */
   readonly secrets?: SecretValues;
   readonly tip: string;
   readonly problems: readonly Problem[];
@@ -81,7 +84,7 @@ export interface PassResult {
   readonly pullRequest?: PullRequestStatus | undefined;
   /** Changes that users declined in a pull request. */
   readonly declined?: readonly DeclinedStatus[];
-  /** After the pass's writes. */
+  /** The fights as they stand after the pass's writes. */
   readonly fights: readonly FightStatus[];
   readonly cycles: readonly (readonly string[])[];
   readonly writes: number;
@@ -231,8 +234,8 @@ function markOf({
 }
 
 /**
- * Lists the steps that have no result, which in a preview is all of them. A suspended stack sends
- * nothing.
+ * Lists the planned writes that have no result, which in a preview is all of them. A suspended
+ * stack lists none, because it sends nothing.
  */
 function describeWrites(
   plan: ObjectPlan | OrphanPlan,
@@ -352,8 +355,8 @@ function proposalCandidatesOf(plan: ObjectPlan, record: PassResult): readonly Pr
 }
 
 /**
- * Whether the step was skipped or conflicted, and the next pass retries it. Repeated conflicts stop
- * counting.
+ * Whether the step was skipped or conflicted, and the next pass retries it. False after
+ * `CONFLICTS_MAX` conflicts.
  */
 function isRetriedSoon(plan: ObjectPlan, record: PassResult): boolean {
   const result = resultOf(plan, record);
@@ -384,7 +387,10 @@ function actionOfContested({ isPreview, suspension }: PassResult): PlannedDrift[
   return isPreview === true ? "reverted" : "open";
 }
 
-/** A missing permission is an error that names the rule. It is reported once, however many objects it holds. */
+/**
+ * Adds an error for each missing permission that holds an object. It names the RBAC rule, and is
+ * reported once however many objects it holds.
+ */
 function withDenials(
   refusals: readonly ErrorStatus[],
   plans: readonly ObjectPlan[],

@@ -18,7 +18,7 @@ import {
 import { type AnnotationError, annotationProblem, readAnnotation } from "./annotation.ts";
 
 interface FoundAfter extends AnnotatedEdges {
-  /** Pairs whose other edges `@none` disables. */
+  /** The dependent and target of each `@none` item. Other edges between them are disabled. */
   readonly off: readonly EdgeIds[];
 }
 
