@@ -66,7 +66,7 @@ async function runOnSource(
 }
 
 async function runOnObjects(typed: ObjectCommand, context: CommandContext): Promise<number> {
-  // With an id, --namespace is the object's, and selects no stacks.
+  // With an id, --namespace is the object's namespace and does not filter the stacks.
   const namespace = "ids" in typed && typed.ids.length === 0 ? typed.namespace : undefined;
   const loaded = await loadConfig({ ...typed, namespace }, context);
   if (!loaded.ok) return showValidationErrors(typed, loaded.problems, context);

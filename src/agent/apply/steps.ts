@@ -132,7 +132,9 @@ async function remove(request: DeleteRequest, cluster: ClusterPort): Promise<Out
   return cluster.delete(request).then((): Outcome => ({ kind: "deleted" }), failureOf);
 }
 
-/** The patch applies only to the version that was reverted or found to be correct. */
+/**
+ * Removes the annotation, guarded by the resourceVersion that was reverted or found to be correct.
+ */
 async function removeRevertAnnotation(
   { ref, live }: AcknowledgeStep,
   cluster: ClusterPort,

@@ -40,7 +40,7 @@ export class WebhookRouter {
     };
   }
 
-  /** For a webhook that another replica received. */
+  /** Refreshes the previews of all stacks, after another replica received a webhook. */
   refreshPreviews(): void {
     for (const route of this.#routes) route.refreshPreviews();
   }

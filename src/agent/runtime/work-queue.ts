@@ -15,7 +15,9 @@ export class WorkQueue {
     this.requestPass();
   }
 
-  /** For a change that concerns no single object, such as a new commit or a timer. */
+  /**
+   * Requests a pass for a change that concerns no single object, such as a new commit or a timer.
+   */
   requestPass(): void {
     this.#trigger.fire();
   }

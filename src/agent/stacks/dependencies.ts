@@ -88,9 +88,10 @@ export class StackDependencies {
   }
 
   /**
-   * A slow read continues in the background, so that drift is still reverted.
-   *
-   * @param isOnlyPass A single pass cannot wait for the leaders' reports, and may be of a commit that they never see.
+   * Reads the state of the dependencies. A slow read continues in the background, so that drift is
+   * still reverted.
+   * @param isOnlyPass Plans the dependencies instead of reading their status. A single pass cannot
+   * wait for their leaders, which may never see its commit.
    */
   async read(desired: DesiredState, isOnlyPass: boolean): Promise<readonly StackWait[]> {
     const waits = this.#isReading

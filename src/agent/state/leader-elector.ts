@@ -6,8 +6,8 @@ import { warnOnApiError } from "../runtime/errors.ts";
 import { pause } from "../runtime/timers.ts";
 
 /**
- * Half of the time for which a renewal allows writes, so that one failed renewal does not stop
- * them.
+ * The renewal interval. It is half of the time for which a renewal allows writes, so that one
+ * failed renewal does not stop them.
  */
 const RENEW_MS = 4_000;
 
@@ -19,7 +19,7 @@ const POLL_MS = 1_000;
 /** The delay after a failed renewal, while the Lease is still valid. */
 const RETRY_MS = 1_000;
 
-/** Shown as the holder while a free Lease is left to others. */
+/** Shown as the holder while the Lease is free and this replica leaves it to another. */
 const NEXT_HOLDER = "being elected";
 
 type LeaseAcquirer = Pick<LeasePort, "hold">;
@@ -127,7 +127,7 @@ export class LeaderElector {
     }
   }
 
-  /** A Lease that cannot be released expires by itself. */
+  /** Releases the Lease. An API error is only logged, because the Lease expires by itself. */
   async release(lease: LeasePort): Promise<void> {
     const { log, stack } = this.#options;
     if (this.isLeader) {

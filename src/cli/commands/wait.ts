@@ -42,7 +42,8 @@ export async function waitForStacks(
     function onProgress(progress: WaitProgress): void {
       last = progress;
     }
-    // A request that hangs must not outlast the timeout. Each stack gets its own signal, which limits its listeners.
+    // A request that hangs must not outlast the timeout. Each stack gets its own signal, so that
+    // listeners do not pile up on one.
     await Promise.race([
       waitForCommit(setup, { commit, signal: AbortSignal.any([signal]), onProgress }),
       aborted,

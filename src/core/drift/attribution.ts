@@ -72,7 +72,7 @@ function compareOwners(a: ManagerEntry, b: ManagerEntry): number {
  */
 export type TransferredAddition = Attribution & Pick<Drift, "path">;
 
-/** The limit for one object. */
+/** The most transferred additions that are kept for one object. */
 const TRANSFERRED_MAX = 100;
 
 /** The attributions to keep when a revert transferred ownership but did not apply. */

@@ -111,7 +111,10 @@ function findCommitTime(
   return isClosing ? Math.max(afterCommitMs, afterInterval(queue.lastFoundAtMs, input)) : undefined;
 }
 
-/** Whether the report calls a change reverted that is live again, as when a hot-fix is repeated after a suspension. */
+/**
+ * Whether drift that the last report lists as reverted is open again, as when a hot-fix is repeated
+ * after a suspension.
+ */
 function isReopened({ entries }: ChosenEntries, previous: DriftReport | undefined): boolean {
   const listed = byIdentity(previous?.entries ?? []);
   return entries.some(

@@ -155,7 +155,7 @@ export const REASONS = {
   },
 } as const satisfies Record<string, Reason>;
 
-/** For a code that a later release stored. */
+/** The fallback for an unknown code, which a later release may have stored. */
 const UNKNOWN_REASON: Reason = {
   endsBy: "unknown",
   failsPreview: "never",

@@ -8,7 +8,10 @@ import { openRemoteClone, type RepositoryOptions } from "../remote/clone-setting
 import { locateRepository } from "../remote/location.ts";
 import { RemoteRepository } from "../remote/repository.ts";
 
-/** For a remote repository. It has a clone of its own, so that fetching history never delays the sync. */
+/**
+ * Opens the promotion branch of a remote repository. It has a clone of its own, so that fetching
+ * history never delays the sync.
+ */
 export function openPromotion(config: SourceConfig, options: RepositoryOptions): PromotionPort {
   const location = locateRepository(config.url, options.configFolder);
   if (location.kind === "folder") {

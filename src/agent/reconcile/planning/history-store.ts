@@ -40,7 +40,7 @@ export class HistoryStore {
     return this.#select(({ refused }) => refused?.retryAtMs).values();
   }
 
-  /** A single restart of a workload is not worth storing. */
+  /** The fights and restarts to store. A workload that restarted only once is left out. */
   get storedFights(): StoredFights {
     const repeated = this.#select(({ restarts }) =>
       (restarts.whole?.count ?? 0) > 1 ? restarts : undefined,
@@ -124,7 +124,10 @@ function lastOf({ whole }: ObjectFights): number {
   return whole?.lastMs ?? -1;
 }
 
-/** The status of a stack that is off does not show the modes of its objects. */
+/**
+ * The mode from the object's own annotation. It is unknown if the stack is off, because the status
+ * then hides the objects' modes.
+ */
 function ownModeOf({ mode, modeFrom }: StackStatus["objects"][number]): ObjectHistory["ownMode"] {
   if (modeFrom === "stack" && mode === "off") return undefined;
   return modeFrom === "object" ? mode : "none";

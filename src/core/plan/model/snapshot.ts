@@ -144,7 +144,9 @@ export interface Snapshot {
   readonly edits?: ReadonlyMap<ObjectKey, WatchedHistory>;
   /** Results of `pods` queries, by namespace. Only pruning reads them. */
   readonly pods?: ReadonlyMap<string, ListedPods>;
-  /** By orphan, the user that an earlier pass found and that is still there. */
+  /**
+   * For each orphan, the pod or workload that an earlier pass found using it, if that still exists.
+   */
   readonly podUsers?: ReadonlyMap<ObjectKey, PodUser>;
   /**
    * Results of `warning` queries, by key: the quoted Event, or empty. Without this field no Events
@@ -168,7 +170,10 @@ export interface Snapshot {
   /** All live autoscalers in the stack's namespaces, including those outside the stack. */
   readonly autoscalers: {
     readonly live: readonly JsonObject[];
-    /** By kind key, the pointer behind the scale subresource of a CRD. */
+    /**
+     * For each kind key, the JSON Pointer of the replicas field that its CRD's scale subresource
+     * sets.
+     */
     readonly replicasPaths?: ReadonlyMap<string, string>;
     /** Namespaces in which they cannot be listed, with the reason. */
     readonly unlisted: ReadonlyMap<string, string>;
@@ -202,9 +207,10 @@ export interface Snapshot {
   /** Objects that were read with a GET in this pass. */
   readonly freshlyRead: ReadonlySet<ObjectKey>;
   /**
-   * Manifests at the earlier commits that live objects name, by `manifestAtKey`. `"unreachable"`:
-   * the repository does not answer, so the commit may be newer than ours. `"lost"`: the commit is
-   * not available or lacks the object.
+   * The manifests at the earlier commits from which live objects were applied, by `manifestAtKey`.
+   * `"unreachable"`: the repository does not respond, so the commit may be newer than the active
+   * revision.
+   * `"lost"`: the commit is not available or lacks the object.
    */
   readonly earlier: Pick<ReadonlyMap<string, EarlierManifest>, "get" | "keys">;
   /** Results of `dry-run` queries, by key. */
@@ -270,7 +276,7 @@ export interface ObjectHistory {
    * values at that time.
    */
   readonly verified: { readonly desiredHash: string; readonly ownedDigest: string } | undefined;
-  /** How `verified` may be stored. */
+  /** Whether `verified` may be stored as a receipt, and in which form. See `Verification`. */
   readonly receipt?: Verification["receipt"];
   /** uid when last applied or verified. */
   readonly uid: string;
@@ -292,7 +298,10 @@ export interface ObjectHistory {
         readonly refusal: WriteError;
         readonly attempts: number;
         readonly retryAtMs: number;
-        /** Orphans that were still there. Each may hold a port, a name or a quota, so its removal ends the wait. */
+        /**
+         * The orphans that existed at the rejection. Each may hold a port, a name or a quota, so
+         * its removal ends the wait.
+         */
         readonly orphans?: readonly ObjectKey[];
         /** A webhook configuration has changed since, so the next attempt may succeed. */
         readonly isOutdated?: true;

@@ -26,7 +26,8 @@ export function findFailureTime(
 ): number | undefined {
   if (verdict.kind !== "failed") return undefined;
   if (isBuiltInKind(object)) return knownMs ?? nowMs;
-  // A command that makes a single pass remembers nothing, so the resource's last write stands for the start.
+  // A command that makes a single pass has no history, so the failure is assumed to have started at
+  // the resource's last write.
   const sinceMs = Math.min(nowMs, (findWriteTime(object) ?? nowMs) + ROUNDING_MS);
   return knownMs ?? sinceMs + ERROR_GRACE_MS;
 }
@@ -54,7 +55,7 @@ function findCause(verdict: Unready, rollout: RolloutStatus): StallCause {
   const found = findStallCause(rollout);
   const reason = verdict.kind === "failed" ? "Failed" : "ProgressDeadlineExceeded";
   if (isBuiltInKind(rollout.object)) return found ?? known ?? { pod: "", reason, message };
-  // What the operator says about a failure matters more than a pod that merely waits.
+  // Prefer a failure that the operator reports over a pod that is only waiting.
   const isReported = verdict.kind === "failed" && known === undefined;
   return (isReported ? undefined : (found ?? known)) ?? { pod: found?.pod ?? "", reason, message };
 }
