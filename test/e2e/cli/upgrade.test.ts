@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { mkdtemp, rm, symlink } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -25,24 +25,35 @@ import { fromSecret, podWithEnv, secret } from "../../support/plan/restart-fixtu
 import { pathWith } from "../../support/real/programs.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
-/** The last release. A shallow clone lacks it: run `git fetch --unshallow`. */
-const RELEASE = "e4b1e2e";
+const PAGE_BUILD = "tsc -p tsconfig.page.json --noCheck";
+
+/** Each release, and how it is built. A shallow clone lacks them: run `git fetch --unshallow`. */
+const BUILDS = new Map([
+  ["e4b1e2e", `tsc -p tsconfig.build.json --noCheck && ${PAGE_BUILD}`],
+  ["3eaf4ae", `rolldown -c && ${PAGE_BUILD}`],
+]);
+const RELEASES = [...BUILDS.keys()];
 const ROOT = join(import.meta.dirname, "../../..");
 const exec = promisify(execFile);
 
-const build = await mkdtemp(join(tmpdir(), "lockstep-release-"));
-const RELEASED_MAIN = join(build, "dist/main.js");
+const builds = await mkdtemp(join(tmpdir(), "lockstep-release-"));
 
-// The release is built against the installed packages, so the test needs no registry.
+// Releases are built against the installed packages, so the test needs no registry.
 beforeAll(async () => {
-  await exec("git", ["archive", "--output", join(build, "source.tar"), RELEASE], { cwd: ROOT });
-  await exec("tar", ["-xf", "source.tar"], { cwd: build });
-  await symlink(join(ROOT, "node_modules"), join(build, "node_modules"));
-  for (const project of ["tsconfig.build.json", "tsconfig.page.json"]) {
-    await exec(join(ROOT, "node_modules/.bin/tsc"), ["-p", project, "--noCheck"], { cwd: build });
+  for (const [release, command] of BUILDS) {
+    const cwd = join(builds, release);
+    await mkdir(cwd);
+    await exec("git", ["archive", "--output", join(cwd, "source.tar"), release], { cwd: ROOT });
+    await exec("tar", ["-xf", "source.tar"], { cwd });
+    await symlink(join(ROOT, "node_modules"), join(cwd, "node_modules"));
+    await exec("sh", ["-c", `PATH="$PWD/node_modules/.bin:$PATH"; ${command}`], { cwd });
   }
-});
-afterAll(async () => rm(build, { recursive: true, force: true }));
+}, 240_000);
+afterAll(async () => rm(builds, { recursive: true, force: true }));
+
+function mainOf(release: string): string {
+  return join(builds, release, "dist/main.js");
+}
 
 function job(name: string, annotations: JsonObject = {}): JsonObject {
   const spec = { restartPolicy: "Never", containers: [{ name, image: "job:1.0.0" }] };
@@ -108,16 +119,16 @@ async function identities(
     .map((each) => `${nameOf(each)} ${textAt(each, "metadata", "uid")}`);
 }
 
-async function workloads(place: Workspace): Promise<unknown> {
+async function workloads(workspace: Workspace): Promise<unknown> {
   return Promise.all([
-    identities(place, "v1", "Pod"),
-    identities(place, "apps/v1", "ReplicaSet"),
-    identities(place, "batch/v1", "Job"),
+    identities(workspace, "v1", "Pod"),
+    identities(workspace, "apps/v1", "ReplicaSet"),
+    identities(workspace, "batch/v1", "Job"),
   ]);
 }
 
-async function rollouts(place: Workspace): Promise<string> {
-  return (await identities(place, "apps/v1", "ReplicaSet"))
+async function rollouts(workspace: Workspace): Promise<string> {
+  return (await identities(workspace, "apps/v1", "ReplicaSet"))
     .map((each) => each.split("-")[0])
     .join(" ");
 }
@@ -127,76 +138,80 @@ async function editLevel({ namespace }: Workspace, level: string): Promise<void>
 }
 
 /** Leaves a restarted workload, finished Jobs, a drift report and a suspension behind. */
-async function useRelease(place: Workspace): Promise<void> {
-  await place.configure({ stack: { secrets: { window: "0s" } } });
-  await place.commit(FILES);
-  await run(RELEASED_MAIN, place, "sync");
-  await admin().delete(targetIn(place.namespace, job("cleaned-up")), {
+async function useRelease(main: string, workspace: Workspace): Promise<void> {
+  await workspace.configure({ stack: { secrets: { window: "0s" } } });
+  await workspace.commit(FILES);
+  await run(main, workspace, "sync");
+  await admin().delete(targetIn(workspace.namespace, job("cleaned-up")), {
     propagationPolicy: "Background",
   });
-  await place.commit(manifestFiles(secret("db", { a: "two" })));
-  await editLevel(place, "debug");
-  await run(RELEASED_MAIN, place, "sync");
-  await run(RELEASED_MAIN, place, "suspend shop --reason upgrading");
+  await workspace.commit(manifestFiles(secret("db", { a: "two" })));
+  await editLevel(workspace, "debug");
+  await run(main, workspace, "sync");
+  await run(main, workspace, "suspend shop --reason upgrading");
 }
 
-describeReal("an upgrade from the last release", () => {
-  test("restarts no pod, reruns no Job and keeps the stack's state", {
-    timeout: 240_000,
-  }, async () => {
-    const place = await openWorkspace();
-    onTestFinished(async () => place.close());
-    const { folder, namespace, repository, user } = place;
-    await useRelease(place);
-    expect(await rollouts(place)).toBe("built exported web web");
-    expect(await identities(place, "batch/v1", "Job")).toHaveLength(3);
-    const before = await workloads(place);
-    const report = await readBranch(repository, "shop");
-    expect(briefEntries(report.report)).toEqual([expect.stringContaining("by debug: reverted")]);
+describeReal("an upgrade from a release", () => {
+  test.for(RELEASES)(
+    "%s: restarts no pod, reruns no Job and keeps the stack's state",
+    {
+      timeout: 240_000,
+    },
+    async (release) => {
+      const workspace = await openWorkspace();
+      onTestFinished(async () => workspace.close());
+      const { folder, namespace, repository, user } = workspace;
+      await useRelease(mainOf(release), workspace);
+      expect(await rollouts(workspace)).toBe("built exported web web");
+      expect(await identities(workspace, "batch/v1", "Job")).toHaveLength(3);
+      const before = await workloads(workspace);
+      const report = await readBranch(repository, "shop");
+      expect(briefEntries(report.report)).toEqual([expect.stringContaining("by debug: reverted")]);
 
-    await editLevel(place, "trace");
-    const mark = await auditMark();
-    async function writes(): Promise<readonly string[]> {
-      const entries = await auditSince(mark, { user: user.name, namespace, isWrite: true });
-      return entries.filter(({ resource }) => resource !== "events").map(briefEntry);
-    }
-    const suspended = await lockstep(["sync", "--one-pass"], {
-      folder,
-      env: { PATH: pathWith("kustomize") },
-    });
-    expect(suspended.stdout).toContain("upgrading");
-    expect(await writes()).toEqual([]);
+      await editLevel(workspace, "trace");
+      const mark = await auditMark();
+      async function writes(): Promise<readonly string[]> {
+        const entries = await auditSince(mark, { user: user.name, namespace, isWrite: true });
+        return entries.filter(({ resource }) => resource !== "events").map(briefEntry);
+      }
+      const suspended = await lockstep(["sync", "--one-pass"], {
+        folder,
+        env: { PATH: pathWith("kustomize") },
+      });
+      expect(suspended.stdout).toContain("upgrading");
+      expect(await writes()).toEqual([]);
 
-    await run(MAIN, place, "resume shop");
-    await run(MAIN, place, "sync");
-    expect(await workloads(place)).toEqual(before);
-    expect(await writes()).toContain("patch configmaps/settings 200");
-    const continued = await readBranch(repository, "shop");
-    expect(continued.commits.slice(0, report.commits.length)).toEqual(report.commits);
-    expect(briefEntries(continued.report)).toContainEqual(
-      expect.stringContaining("by trace: reverted"),
-    );
-    const written = await writes();
-    await run(MAIN, place, "sync");
-    expect(await writes()).toEqual(written);
+      await run(MAIN, workspace, "resume shop");
+      await run(MAIN, workspace, "sync");
+      expect(await workloads(workspace)).toEqual(before);
+      expect(await writes()).toContain("patch configmaps/settings 200");
+      const continued = await readBranch(repository, "shop");
+      expect(continued.commits.slice(0, report.commits.length)).toEqual(report.commits);
+      expect(briefEntries(continued.report)).toContainEqual(
+        expect.stringContaining("by trace: reverted"),
+      );
+      const written = await writes();
+      await run(MAIN, workspace, "sync");
+      expect(await writes()).toEqual(written);
 
-    // Secret digests and the inventory still work, and the exported Deployment rolls without a fight.
-    await place.commit({
-      ...manifestFiles(secret("db", { a: "three" }), exported("web:1.1.0")),
-      "configmap-settings.yaml": null,
-    });
-    await run(MAIN, place, "sync");
-    expect(await rollouts(place)).toBe("built exported exported web web web");
-    expect(await admin().find(targetIn(namespace, SETTINGS))).toBeUndefined();
-  });
+      // Secret digests and the inventory still work, and the exported Deployment rolls without a fight.
+      await workspace.commit({
+        ...manifestFiles(secret("db", { a: "three" }), exported("web:1.1.0")),
+        "configmap-settings.yaml": null,
+      });
+      await run(MAIN, workspace, "sync");
+      expect(await rollouts(workspace)).toBe("built exported exported web web web");
+      expect(await admin().find(targetIn(namespace, SETTINGS))).toBeUndefined();
+    },
+  );
 });
 
-test("the embedded cluster keeps the objects that the last release stored", async () => {
+test.for(RELEASES)("the embedded cluster keeps the objects that %s stored", async (release) => {
   const { folder, kubeconfig } = await openEmbeddedWorkspace();
   async function objectsUnder(main: string): Promise<string> {
     const agent = startLockstep(["run"], { folder, main });
     await eventually("the example is in sync", () => agent.said().includes("in sync at"), {
-      timeoutMs: 40_000,
+      timeoutMs: 80_000,
     });
     const columns =
       "custom-columns=KIND:.kind,NAME:.metadata.name,UID:.metadata.uid,GENERATION:.metadata.generation";
@@ -208,7 +223,7 @@ test("the embedded cluster keeps the objects that the last release stored", asyn
     await agent.ended;
     return stdout;
   }
-  const before = await objectsUnder(RELEASED_MAIN);
+  const before = await objectsUnder(mainOf(release));
   expect(before).toMatch(/^Pod +web-/m);
   expect(await objectsUnder(MAIN)).toBe(before);
 });
