@@ -90,28 +90,37 @@ test.each(layered.map((file) => relative(SRC, file)))(
   },
 );
 
-test("folders import each other in no cycle, not even for types", () => {
+/** The import cycles between the units that `unitOf` groups files into, each as a list of imports. */
+function findImportCycles(unitOf: (file: string) => string): string[][] {
   const imports = new Map<string, Map<string, string>>();
   for (const file of files) {
-    const targets = imports.get(dirname(file)) ?? new Map<string, string>();
+    const targets = imports.get(unitOf(file)) ?? new Map<string, string>();
     for (const target of relativeImportsOf(file)) {
-      targets.set(dirname(target), `${relative(SRC, file)} imports ${relative(SRC, target)}`);
+      targets.set(unitOf(target), `${relative(SRC, file)} imports ${relative(SRC, target)}`);
     }
-    targets.delete(dirname(file));
-    imports.set(dirname(file), targets);
+    targets.delete(unitOf(file));
+    imports.set(unitOf(file), targets);
   }
   const cycles: string[][] = [];
   const visited = new Set<string>();
-  function visit(folder: string, path: readonly string[], reasons: readonly string[]): void {
-    if (path.includes(folder)) cycles.push(reasons.slice(path.indexOf(folder)));
-    if (visited.has(folder)) return;
-    visited.add(folder);
-    for (const [target, reason] of imports.get(folder) ?? []) {
-      visit(target, [...path, folder], [...reasons, reason]);
+  function visit(unit: string, path: readonly string[], reasons: readonly string[]): void {
+    if (path.includes(unit)) cycles.push(reasons.slice(path.indexOf(unit)));
+    if (visited.has(unit)) return;
+    visited.add(unit);
+    for (const [target, reason] of imports.get(unit) ?? []) {
+      visit(target, [...path, unit], [...reasons, reason]);
     }
   }
-  for (const folder of imports.keys()) visit(folder, [], []);
-  expect(cycles).toEqual([]);
+  for (const unit of imports.keys()) visit(unit, [], []);
+  return cycles;
+}
+
+test("folders import each other in no cycle, not even for types", () => {
+  expect(findImportCycles(dirname)).toEqual([]);
+});
+
+test("files import each other in no cycle, not even for types", () => {
+  expect(findImportCycles((file) => file)).toEqual([]);
 });
 
 test("help and the version load no library but the argument parser", () => {

@@ -12,14 +12,8 @@ import {
 } from "../../../../src/core/model/object/live-object.ts";
 import { definedOnly } from "../../base/fields.ts";
 import { isSelected } from "../../kinds/syntax/selector.ts";
-import { type ClusterView, generatedName } from "../runtime/controller.ts";
-import {
-  controlledBy,
-  controllerOf,
-  isControlledBy,
-  ownersOf,
-  type UncontrolledKind,
-} from "../runtime/ownership.ts";
+import { type ClusterView, generatedName, type UncontrolledKind } from "../runtime/controller.ts";
+import { controlledBy, controllerOf, isControlledBy, ownersOf } from "../runtime/ownership.ts";
 import { create, mergePatch, normalEvent, remove, type Write } from "../runtime/writes.ts";
 
 /** The metadata that a pod gets in addition to its template's. */

@@ -2,8 +2,10 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
 import type { Change, Collection, ObjectLocation } from "../../store/object-store.ts";
-import type { UncontrolledKind } from "./ownership.ts";
 import type { Write } from "./writes.ts";
+
+/** The kinds that can be adopted when they have no controller. */
+export type UncontrolledKind = "Pod" | "ReplicaSet";
 
 /** A read-only view of the cluster's current state. */
 export interface ClusterView {

@@ -11,6 +11,7 @@ import { groupOf } from "../../../../src/core/model/object/object-id.ts";
 import { isOf } from "../../kinds/model/collections.ts";
 import type { Change, Collection, ObjectLocation, ObjectStore } from "../../store/object-store.ts";
 import type { ClusterView } from "./controller.ts";
+import { type UncontrolledKind } from "./controller.ts";
 
 /** The controller owner reference to `owner`. */
 export function controlledBy(owner: JsonObject): JsonObject {
@@ -86,9 +87,6 @@ export interface OwnerIndex {
   add(object: JsonObject): void;
   stop(): void;
 }
-
-/** The kinds that can be adopted when they have no controller. */
-export type UncontrolledKind = "Pod" | "ReplicaSet";
 
 type Objects = Map<string, Map<string, JsonObject>>;
 

@@ -9,8 +9,8 @@ import { invalid, invalidObject } from "../../base/field-error.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import { type Catalogue, typeMetaOf } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
+import type { BodyType } from "./body-type.ts";
 import { scanJson } from "./json-scan.ts";
-import type { BodyType } from "./object-body.ts";
 import { nonObjectType, objectOf } from "./parsed-body.ts";
 
 const VERSION_STRUCT = String.raw`struct { APIVersion string "json:\"apiVersion,omitempty\""; Kind string "json:\"kind,omitempty\"" }`;

@@ -10,7 +10,6 @@ import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
 import { badRequest, type StatusError, unknownFormat } from "../../base/status-error.ts";
 import { type Catalogue, type ClusterContext, typeMetaOf } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
-import { loadKubernetesTypes } from "../../schema/kubernetes-types.ts";
 import type { Schema } from "../../schema/schema.ts";
 import type { ObjectCall } from "../call/object-call.ts";
 import { readOptions, type WriteOptions } from "../call/options.ts";
@@ -22,6 +21,7 @@ import {
   typeMismatchError,
   wrongKind,
 } from "./body-errors.ts";
+import { type BodyType } from "./body-type.ts";
 import {
   nonObjectType,
   objectOf,
@@ -229,20 +229,4 @@ export function readWrite(
   const options = readOptions(call, call.verb === "create" ? "CreateOptions" : "UpdateOptions");
   const decodeOptions = { type, validation: options.fieldValidation, catalogue: context.catalogue };
   return { ...decodeObjectBody(call, decodeOptions), options };
-}
-
-/** The expected type of a body: the resource's own, or a subresource's. */
-export interface BodyType {
-  readonly group: string;
-  readonly version: string;
-  readonly kind: string;
-  readonly schema: Schema;
-  readonly isCustom: boolean;
-}
-
-/** The type of a built-in kind that is sent but not stored, such as `Scale`. @throws {Error} when the table has none. */
-export function bodyTypeOf(of: { group: string; version: string; kind: string }): BodyType {
-  const schema = loadKubernetesTypes().ofKind(of);
-  if (schema === undefined) throw new Error(`the table of types has no ${of.kind}`);
-  return { ...of, schema, isCustom: false };
 }

@@ -12,7 +12,22 @@ import { withMetadata } from "../../base/fields.ts";
 import { groupKind } from "../../base/status-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
-import type { DeleteOptions, Propagation } from "./deletion.ts";
+
+export type Propagation = "Orphan" | "Foreground" | "Background";
+
+export interface DeleteOptions {
+  readonly isDryRun: boolean;
+  /** `undefined` selects the kind's default. */
+  readonly graceSeconds: number | undefined;
+  /** A precondition. Empty if unset. */
+  readonly uid: string;
+  /** A precondition. Empty if unset. */
+  readonly resourceVersion: string;
+  /** `undefined` selects the kind's default. */
+  readonly propagation: Propagation | undefined;
+  /** The deprecated way to request `Background`, which changes the response's status code. */
+  readonly hasOrphanDependentsFalse: boolean;
+}
 
 interface DeletionContext {
   readonly resource: Resource;

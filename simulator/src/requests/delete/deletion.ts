@@ -16,7 +16,8 @@ import {
 import type { ClusterContext } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
 import { typeMetaDecodeError } from "../body/body-errors.ts";
-import { bodyTypeOf, parsedBody } from "../body/object-body.ts";
+import { bodyTypeOf } from "../body/body-type.ts";
+import { parsedBody } from "../body/object-body.ts";
 import { objectOf } from "../body/parsed-body.ts";
 import { findLive, inVersion, locationOf, requireLive } from "../call/identity.ts";
 import type { CallResult, ObjectCall } from "../call/object-call.ts";
@@ -24,9 +25,11 @@ import { errorsOfDryRun, isTrue, parseInteger } from "../call/options.ts";
 import { listObjects } from "../read/reads.ts";
 import {
   canBeRemoved,
+  type DeleteOptions,
   deletionWarnings,
   isGraceful,
   markForDeletion,
+  type Propagation,
   returnsDeletedObject,
 } from "./deletion-rules.ts";
 
@@ -152,22 +155,6 @@ function checkAsStored({ call, options, live }: Removal): void {
       why: `Precondition failed: ${what} in precondition: ${wanted}, ${what} in object meta: ${actual}`,
     });
   }
-}
-
-export type Propagation = "Orphan" | "Foreground" | "Background";
-
-export interface DeleteOptions {
-  readonly isDryRun: boolean;
-  /** `undefined` selects the kind's default. */
-  readonly graceSeconds: number | undefined;
-  /** A precondition. Empty if unset. */
-  readonly uid: string;
-  /** A precondition. Empty if unset. */
-  readonly resourceVersion: string;
-  /** `undefined` selects the kind's default. */
-  readonly propagation: Propagation | undefined;
-  /** The deprecated way to request `Background`, which changes the response's status code. */
-  readonly hasOrphanDependentsFalse: boolean;
 }
 
 const DELETE_OPTIONS = { group: "", version: "v1", kind: "DeleteOptions" };

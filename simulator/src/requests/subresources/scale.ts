@@ -13,14 +13,15 @@ import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
 import { withReplicas } from "../../ownership/scale-tracking.ts";
 import { trackApply, trackUpdate } from "../../ownership/tracking.ts";
 import { labelsText, selectorText } from "../../tables/cells/labels-text.ts";
-import { bodyTypeOf, decodeFields, readApplied, readWrite } from "../body/object-body.ts";
+import { bodyTypeOf } from "../body/body-type.ts";
+import { decodeFields, readApplied, readWrite } from "../body/object-body.ts";
 import { checkUid, matchIdentity, requireLive } from "../call/identity.ts";
 import { type CallResult, type ObjectCall, withWarnings } from "../call/object-call.ts";
 import { readOptions, type WriteRequest } from "../call/options.ts";
 import { APPLY_PATCH } from "../call/patch-types.ts";
 import { runPatch } from "../patch/patch-formats.ts";
-import type { WriteResult } from "../write/creation.ts";
 import { checkVersion, storeReplacement } from "../write/replacement.ts";
+import type { WriteResult } from "../write/write-rules.ts";
 import { writerOf } from "../write/write-rules.ts";
 
 /** Handles the `scale` subresource. @throws {StatusError} */

@@ -8,7 +8,8 @@ import {
 import { invalid, invalidObject } from "../../base/field-error.ts";
 import { timeText } from "../../base/time-text.ts";
 import type { ClusterContext } from "../../kinds/model/resource.ts";
-import { bodyTypeOf, readWrite } from "../body/object-body.ts";
+import { bodyTypeOf } from "../body/body-type.ts";
+import { readWrite } from "../body/object-body.ts";
 import { requireLive } from "../call/identity.ts";
 import type { CallResult, ObjectCall } from "../call/object-call.ts";
 

@@ -12,7 +12,13 @@ import { locationOf, matchNamespace } from "../call/identity.ts";
 import { type CallResult, type ObjectCall, withWarnings } from "../call/object-call.ts";
 import type { WriteRequest } from "../call/options.ts";
 import { checkMetadata } from "../metadata/metadata-checks.ts";
-import { dedupeOwners, trackWithinLimits, writerOf, writeWarnings } from "./write-rules.ts";
+import {
+  dedupeOwners,
+  trackWithinLimits,
+  type WriteResult,
+  writerOf,
+  writeWarnings,
+} from "./write-rules.ts";
 
 /** Handles a `POST` to a collection. @throws {StatusError} */
 export function createObject(call: ObjectCall, context: ClusterContext): CallResult {
@@ -34,12 +40,6 @@ function createDecoded(object: JsonObject, write: WriteRequest): CallResult {
   }
   const created = insertObject(tracked, write);
   return { code: 201, body: created.object, warnings: created.warnings };
-}
-
-/** An object that was stored or, in a dry run, would have been. */
-export interface WriteResult {
-  readonly object: JsonObject;
-  readonly warnings: readonly string[];
 }
 
 /** The length of a generated name's random suffix. */

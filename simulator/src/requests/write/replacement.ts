@@ -21,7 +21,7 @@ import type { WriteRequest } from "../call/options.ts";
 import { versionError } from "../call/resource-version.ts";
 import { canBeRemoved } from "../delete/deletion-rules.ts";
 import { checkMetadataUpdate } from "../metadata/metadata-update-checks.ts";
-import type { WriteResult } from "./creation.ts";
+import type { WriteResult } from "./write-rules.ts";
 import {
   dedupeOwners,
   isUnconditional,

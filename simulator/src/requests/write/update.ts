@@ -6,9 +6,9 @@ import { readWrite } from "../body/object-body.ts";
 import { checkUid, findLive, matchIdentity, missingUid, requireLive } from "../call/identity.ts";
 import { type CallResult, type ObjectCall, withWarnings } from "../call/object-call.ts";
 import type { WriteRequest } from "../call/options.ts";
-import { asNew, insertObject, type WriteResult, withoutVersion } from "./creation.ts";
+import { asNew, insertObject, withoutVersion } from "./creation.ts";
 import { replaceObject } from "./replacement.ts";
-import { isCreatedByUpdate, trackWithinLimits, writerOf } from "./write-rules.ts";
+import { isCreatedByUpdate, trackWithinLimits, type WriteResult, writerOf } from "./write-rules.ts";
 
 /** Handles a `PUT` of an object or its status. @throws {StatusError} */
 export function updateObject(call: ObjectCall, context: ClusterContext): CallResult {

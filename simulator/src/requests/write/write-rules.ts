@@ -14,7 +14,12 @@ import type { Writer } from "../../ownership/tracked-resource.ts";
 import { checkSize } from "../body/parsed-body.ts";
 import type { ObjectCall } from "../call/object-call.ts";
 import type { WriteRequest } from "../call/options.ts";
-import type { WriteResult } from "./creation.ts";
+
+/** An object that was stored or, in a dry run, would have been. */
+export interface WriteResult {
+  readonly object: JsonObject;
+  readonly warnings: readonly string[];
+}
 
 /** The kinds that a `PUT` creates if the object does not exist. */
 const CREATED_BY_UPDATE: ReadonlySet<string> = new Set([

@@ -8,21 +8,8 @@ import { mapFields } from "../../base/fields.ts";
 import { isPrunableNull } from "../default-values.ts";
 import { childPath, type Schema } from "../schema.ts";
 import { cannotUnmarshal, kindOf } from "./decode-error.ts";
+import { type DecodedObject } from "./decoded-object.ts";
 import { decodeTyped } from "./typed-decoder.ts";
-
-export interface DecodedObject {
-  /**
-   * Without unknown fields. For built-in kinds, zero values are added or dropped as Go's structs
-   * do.
-   */
-  readonly object: JsonObject;
-  /** Paths such as `spec.containers[0].imagee`, in the order in which the server reports them, 100 at most. */
-  readonly unknownFields: readonly string[];
-  /** The first type error, in the real server's words. If it is set, `object` is unusable. */
-  readonly wrong: string | undefined;
-  /** The same error as reported after a strategic merge patch. Only for built-in kinds. */
-  readonly patchDecodeError: string | undefined;
-}
 
 /** Decodes an object as the real server does, before defaulting. Idempotent. */
 export function decodeObject(object: JsonObject, schema: Schema): DecodedObject {

@@ -9,7 +9,7 @@ import { loadKubernetesTypes } from "../kubernetes-types.ts";
 import { childPath, type Schema } from "../schema.ts";
 import { keepField, zeroOf } from "../zero-value.ts";
 import { type DecodeError, type DecodePosition, fatalError, typeError } from "./decode-error.ts";
-import type { DecodedObject } from "./object-decoder.ts";
+import type { DecodedObject } from "./decoded-object.ts";
 import { decodeScalar } from "./scalar-decoder.ts";
 
 /** The real server reports no more than this. */

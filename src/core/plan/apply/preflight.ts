@@ -1,5 +1,6 @@
 import type { ObjectKey } from "../../model/object/object-id.ts";
-import { isAdmissionKind, type PlanContext, resolveEndpoint } from "../context/plan-context.ts";
+import { resolveEndpoint } from "../context/endpoints.ts";
+import { isAdmissionKind, type PlanContext } from "../context/plan-context.ts";
 import type { CandidateWrite } from "../desired/desired-object.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { dryRunBody } from "../desired/request-body.ts";

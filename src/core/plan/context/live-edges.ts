@@ -3,6 +3,7 @@ import { hasPath } from "../../drift/ownership/fields/field-set.ts";
 import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
 import { uniqueBy } from "../../model/base/collections.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { groupBy } from "../../model/base/group-by.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { annotationOf, idOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
@@ -203,4 +204,28 @@ export function isOrderOnly(edge: Edge): boolean {
     isFoundByLabels(edge) ||
     isPodSetup(edge)
   );
+}
+
+/**
+ * The lockstep edges to an object, from Git and from live objects. A downgrade waits for their
+ * dependents.
+ */
+export function findLockstepEdgesTo(context: PlanContext, target: ObjectKey): readonly Edge[] {
+  const inGit = findGitLockstepEdgesTo(context, target);
+  return [...inGit, ...(context.shared(indexLiveLockstep).get(target) ?? [])];
+}
+
+export function findGitLockstepEdgesTo(context: PlanContext, target: ObjectKey): readonly Edge[] {
+  return context.snapshot.memos.call(indexLockstep, context.gatedEdges).get(target) ?? [];
+}
+
+function indexLockstep(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
+  return groupBy(
+    edges.filter(({ gate }) => gate.kind === "lockstep"),
+    ({ target }) => objectKey(target),
+  );
+}
+
+function indexLiveLockstep(context: PlanContext): ReadonlyMap<ObjectKey, readonly Edge[]> {
+  return indexLockstep(findLiveOnlyEdges(context));
 }

@@ -12,20 +12,11 @@ import {
   pairOf,
 } from "../../rollout/graph/model/edge.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
-import { failed, type Verdict, waiting } from "../../rollout/verdict.ts";
+import { failed, waiting } from "../../rollout/verdict.ts";
 import type { Snapshot } from "../model/snapshot.ts";
+import { type HookProgress } from "./hook-progress.ts";
 import { advanceRuns, hasChange, isReadOnly, type ObjectStates } from "./hook-runs.ts";
 import type { ObjectState } from "./object-state.ts";
-
-/** Where a hook stands in the current rollout. */
-export interface HookProgress {
-  /** `idle`: not due. `unknown`: the occasion is not known. `managed`: a support object, reconciled like any other. */
-  readonly status: Run["status"] | "idle" | "unknown" | "managed";
-  /** What gates see instead of the live object, which may belong to an earlier run. */
-  readonly verdict?: Verdict;
-  /** When its delete policy or TTL removes the live object. */
-  readonly deleteAtMs?: number | undefined;
-}
 
 interface HookRollout {
   /** The hooks' object states, with their progress added. */

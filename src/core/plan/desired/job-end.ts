@@ -1,15 +1,25 @@
+import type { Manifest } from "../../manifests/manifest.ts";
 import type { JobEnd } from "../../model/object/job-end.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { uidOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
 import type { ObjectHistory } from "../model/snapshot.ts";
-import type { ObjectState } from "./object-state.ts";
+import type { DesiredObject } from "./desired-object.ts";
 
 /** Enough of the hash to tell the versions of one Job apart. */
 const HASH_LENGTH = 16;
 
 const JOB = "Job.batch";
+
+/** The part of an `ObjectState` that the outcome of a live Job depends on. */
+interface JobState {
+  readonly manifest: Manifest;
+  readonly live: JsonObject | undefined;
+  readonly isPending: boolean;
+  readonly wanted: DesiredObject;
+  readonly memory: ObjectHistory;
+}
 
 /**
  * How a deleted Job ended, if it ran the manifest that Git has now. Such a Job is not run again,
@@ -59,7 +69,7 @@ export function recordJobEnd({
   isPending,
   wanted,
   memory: history,
-}: ObjectState): JobEnd | undefined {
+}: JobState): JobEnd | undefined {
   if (kindKey(manifest.id) !== JOB) return undefined;
   const outcome = live === undefined || isPending ? undefined : outcomeOf(live);
   return outcome === undefined

@@ -43,7 +43,7 @@ import {
 } from "../policy/owner.ts";
 import { findRevertRequest, type RevertRequest } from "../policy/revert-request.ts";
 import { type DesiredObject, findDataWriters, withDataWriters } from "./desired-object.ts";
-import type { HookProgress } from "./hook-rollout.ts";
+import type { HookProgress } from "./hook-progress.ts";
 import { findDeletedJobOutcome, recordDeletedJob } from "./job-end.ts";
 import { type ManagedObject, withoutUnmanagedPaths } from "./unmanaged-paths.ts";
 

@@ -4,7 +4,9 @@ import { explainDeadlock, type PermanentWait } from "../../report/messages/block
 import { findComponents } from "../../rollout/graph/order/components.ts";
 import { findCycles } from "../../rollout/graph/order/cycles.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
-import { findLockstepEdgesTo, isLiveRolledOut, type PlanContext } from "../context/plan-context.ts";
+import { isLiveRolledOut } from "../context/endpoints.ts";
+import { findLockstepEdgesTo } from "../context/live-edges.ts";
+import { type PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { ObjectPlan, OrphanPlan } from "../model/plan.ts";
 import { isBlocked } from "../model/plan.ts";

@@ -8,12 +8,9 @@ import { checkSkew } from "../../rollout/gates/skew.ts";
 import { waveEdge } from "../../rollout/graph/annotations/waves.ts";
 import { declaredVersion } from "../../rollout/graph/declared-version.ts";
 import { type Edge, pairOf } from "../../rollout/graph/model/edge.ts";
-import {
-  findGitLockstepEdgesTo,
-  findLockstepEdgesTo,
-  type PlanContext,
-  resolveEndpoint,
-} from "../context/plan-context.ts";
+import { resolveEndpoint } from "../context/endpoints.ts";
+import { findGitLockstepEdgesTo, findLockstepEdgesTo } from "../context/live-edges.ts";
+import { type PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import type { DesiredState } from "../model/snapshot.ts";

@@ -12,10 +12,10 @@ import { annotationOf, idOf, podTemplateOf } from "../../model/object/live-objec
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { findPrerequisites } from "../../rollout/graph/structure/prerequisites.ts";
 import { statusCount } from "../../rollout/status-fields.ts";
+import { isLiveRolledOut } from "../context/endpoints.ts";
 import {
   answered,
   findEarlierManifest,
-  isLiveRolledOut,
   joinQueried,
   type PlanContext,
   type Queried,

@@ -27,12 +27,11 @@ import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { statusCount } from "../../rollout/status-fields.ts";
 import { isSameVersion } from "../../rollout/versions/version.ts";
+import { findFreshQueries, isLiveRolledOut } from "../context/endpoints.ts";
 import {
   answered,
   findEarlierManifest,
-  findFreshQueries,
   isAdmissionKind,
-  isLiveRolledOut,
   type PlanContext,
   type Queried,
 } from "../context/plan-context.ts";

@@ -16,7 +16,8 @@ import {
 import { idOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { parseQuantity } from "../../model/object/quantity.ts";
-import { type PlanContext, resolveEndpoint } from "../context/plan-context.ts";
+import { resolveEndpoint } from "../context/endpoints.ts";
+import { type PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { WriteError } from "../model/snapshot.ts";
 

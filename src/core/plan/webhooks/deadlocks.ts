@@ -3,7 +3,8 @@ import { isSelected } from "../../model/object/label-index.ts";
 import { idOf, podTemplateOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey, parseKind } from "../../model/object/object-id.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
-import { assessLiveRollout, type PlanContext } from "../context/plan-context.ts";
+import { assessLiveRollout } from "../context/endpoints.ts";
+import { type PlanContext } from "../context/plan-context.ts";
 import type { OrphanPlan } from "../model/plan.ts";
 import { findLive } from "../model/snapshot.ts";
 import {

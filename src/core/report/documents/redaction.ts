@@ -12,7 +12,6 @@ import {
 } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 import { escapedSegments, pointerOf, pointerSegments } from "../../model/object/pointer.ts";
-import type { BlockerStatus, DriftStatus } from "./status-document.ts";
 
 /**
  * A value that is safe to show: no Secret data or credentials, and at most 1 KiB. The brand keeps
@@ -127,10 +126,20 @@ export function withoutSetItem(pointer: string): string {
   return pointer.replace(/\/\[=[^/]*/, `/[="${WITHHELD}"]`);
 }
 
+interface DriftValues {
+  readonly path: string;
+  readonly desired: RedactedValue;
+  readonly live: RedactedValue;
+}
+
+interface BlockerTexts {
+  readonly want: string;
+  readonly have: string;
+  readonly note?: string;
+}
+
 /** Redacts a stored drift entry by the current rules. Earlier releases withheld less. */
-export function redactEntry<Entry extends Pick<DriftStatus, "path" | "desired" | "live">>(
-  entry: Entry,
-): Entry {
+export function redactEntry<Entry extends DriftValues>(entry: Entry): Entry {
   const { path, desired, live } = entry;
   return {
     ...entry,
@@ -144,9 +153,7 @@ export function redactEntry<Entry extends Pick<DriftStatus, "path" | "desired" |
  * Masks credentials in a blocker. It quotes the target's status, which may contain a URL with a
  * password.
  */
-export function maskBlocker<Entry extends Pick<BlockerStatus, "want" | "have" | "note">>(
-  entry: Entry,
-): Entry {
+export function maskBlocker<Entry extends BlockerTexts>(entry: Entry): Entry {
   const { want, have, note } = entry;
   return {
     ...entry,

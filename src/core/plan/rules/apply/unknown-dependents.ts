@@ -1,6 +1,7 @@
+import { ANY_VERSION } from "../../../model/base/stored-phrases.ts";
 import { lowersMinVersion, mayBeLower } from "../../../rollout/gates/dependent-skew.ts";
 import { declaredVersion } from "../../../rollout/graph/declared-version.ts";
-import { findFreshQueries } from "../../context/plan-context.ts";
+import { findFreshQueries } from "../../context/endpoints.ts";
 import { unlistedKindBlocker } from "../../context/unlisted-kind.ts";
 import { needs, PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type GateSubject } from "./subject.ts";
@@ -20,7 +21,7 @@ export function checkUnknownDependents({ item, write, edges, context }: GateSubj
   if (queries.length > 0 || !lowersMinVersion(change, paths)) return needs(queries);
   const found = context.snapshot.dependents.get(item.key);
   if (found === undefined) return needs([{ ask: "dependents", ref: item.ref }]);
-  const want = declaredVersion(write.body, paths) ?? "a version";
+  const want = declaredVersion(write.body, paths) ?? ANY_VERSION;
   return blockWith(
     found.unseen.map((each) => unlistedKindBlocker(each, want)),
     context.snapshot.nowMs + LIST_RETRY_MS,

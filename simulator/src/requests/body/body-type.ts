@@ -1,0 +1,18 @@
+import { loadKubernetesTypes } from "../../schema/kubernetes-types.ts";
+import type { Schema } from "../../schema/schema.ts";
+
+/** The expected type of a body: the resource's own, or a subresource's. */
+export interface BodyType {
+  readonly group: string;
+  readonly version: string;
+  readonly kind: string;
+  readonly schema: Schema;
+  readonly isCustom: boolean;
+}
+
+/** The type of a built-in kind that is sent but not stored, such as `Scale`. @throws {Error} when the table has none. */
+export function bodyTypeOf(of: { group: string; version: string; kind: string }): BodyType {
+  const schema = loadKubernetesTypes().ofKind(of);
+  if (schema === undefined) throw new Error(`the table of types has no ${of.kind}`);
+  return { ...of, schema, isCustom: false };
+}
