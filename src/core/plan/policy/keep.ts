@@ -31,7 +31,7 @@ export function findKeepReason(
   if (!rules.prune.isEnabled) return "pruning is off (prune.enabled)";
   const kind = kindKey(id);
   if (isProtectedKind(id) && !rules.prune.unprotected.has(kind)) {
-    return `a ${id.kind} is only pruned when prune.protected lists ${kind}`;
+    return `a ${id.kind} is only pruned when prune.allowKinds lists ${kind}`;
   }
   return undefined;
 }

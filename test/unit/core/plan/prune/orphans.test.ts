@@ -153,8 +153,8 @@ describe("what becomes of what Git no longer has", () => {
       title: "protected kinds are kept",
       snapshot: { git: [other], live: live(other, claim, namespace) },
       lines: [
-        "keep orphan Namespace/shop: a Namespace is only pruned when prune.protected lists Namespace",
-        "keep orphan PersistentVolumeClaim/shop/data: a PersistentVolumeClaim is only pruned when prune.protected lists PersistentVolumeClaim",
+        "keep orphan Namespace/shop: a Namespace is only pruned when prune.allowKinds lists Namespace",
+        "keep orphan PersistentVolumeClaim/shop/data: a PersistentVolumeClaim is only pruned when prune.allowKinds lists PersistentVolumeClaim",
       ],
     },
     {

@@ -85,7 +85,7 @@ describe("the repositories of other stacks are checked", () => {
       title: "never for a kept orphan",
       snapshot: { live: [appliedAt(claim, NEW)], siblings: [billing({ keys: undefined })] },
       lines: [
-        "keep orphan PersistentVolumeClaim/shop/data: a PersistentVolumeClaim is only pruned when prune.protected lists PersistentVolumeClaim",
+        "keep orphan PersistentVolumeClaim/shop/data: a PersistentVolumeClaim is only pruned when prune.allowKinds lists PersistentVolumeClaim",
       ],
     },
     {
