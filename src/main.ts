@@ -147,8 +147,8 @@ function useLogFormat(format: "text" | "json"): void {
  */
 function handleError(error: unknown, output: "text" | "json"): number {
   if (error instanceof AgentError || error instanceof EmbeddedError) {
-    const refusal = { id: "", code: error.code, message: error.message };
-    return showApiError({ output }, refusal, { stdout, stderr: screen });
+    const apiError = { id: "", code: error.code, message: error.message };
+    return showApiError({ output }, apiError, { stdout, stderr: screen });
   }
   log.error(`internal error; please report it: ${stackTraceOf(error)}`);
   return EXIT_CODES.defect;

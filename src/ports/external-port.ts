@@ -21,5 +21,5 @@ export interface ExternalPort {
    * Queries one target's version once, with a timeout. Network and HTTP errors are returned as
    * results, not thrown.
    */
-  ask(query: ExternalQuery): Promise<ExternalResult>;
+  query(query: ExternalQuery): Promise<ExternalResult>;
 }

@@ -37,7 +37,7 @@ export interface PageOptions {
   readonly assets: ReadonlyMap<string, PageAsset>;
   /** Epoch milliseconds. */
   readonly now: () => number;
-  readonly pace?: Partial<HubTiming>;
+  readonly timing?: Partial<HubTiming>;
 }
 
 /**
@@ -48,14 +48,19 @@ export async function startPageServer(
   listen: Listen,
   options: PageOptions,
 ): Promise<RunningServer> {
-  const { view, now, pace = {} } = options;
+  const { view, now, timing: pace = {} } = options;
   const series = openFrameSeries(() => view.read(), now());
-  const hub = new EventHub({ series, watch: (onChange) => view.watch(onChange), now, pace });
+  const hub = new EventHub({
+    series,
+    watch: (onChange) => view.watch(onChange),
+    now,
+    timing: pace,
+  });
   try {
     const server = await startServer({
       listen,
       key: "agent.page",
-      answer: (request) =>
+      handle: (request) =>
         isAllowedHost(request.host, listen)
           ? handlePage(request, hub, options)
           : textResponse(421, "Host name not allowed. Open this page by its IP address."),

@@ -60,7 +60,7 @@ export async function startProbesServer(listen: Listen, probes: Probes): Promise
   return startServer({
     listen,
     key: "agent.probes",
-    answer: async ({ path }) => handleProbe(path, probes),
+    handle: async ({ path }) => handleProbe(path, probes),
   });
 }
 

@@ -66,7 +66,10 @@ describe("querying a target outside the cluster", () => {
   ] as const)("%s", async (_name, handle, fault) => {
     const server = await startVersionServer();
     server.handle = handle;
-    expect(await queryServer(server, { timeoutMs: 700 })).toEqual({ kind: "unreachable", fault });
+    expect(await queryServer(server, { timeoutMs: 700 })).toEqual({
+      kind: "unreachable",
+      error: fault,
+    });
     expect(server.requests).toHaveLength(1);
   });
 
@@ -83,7 +86,7 @@ describe("querying a target outside the cluster", () => {
       const timer = setInterval(() => response.write(" "), 50);
       response.on("close", () => clearInterval(timer));
     };
-    expect(await queryServer(server, { timeoutMs: 500 })).toMatchObject({ fault: "timed-out" });
+    expect(await queryServer(server, { timeoutMs: 500 })).toMatchObject({ error: "timed-out" });
   });
 
   test("aborting the signal ends the request", async () => {
@@ -93,7 +96,7 @@ describe("querying a target outside the cluster", () => {
     const answer = queryServer(server, { timeoutMs: 60_000, signal: ended.signal });
     await expect.poll(() => server.requests.length).toBe(1);
     ended.abort();
-    expect(await answer).toMatchObject({ fault: "timed-out" });
+    expect(await answer).toMatchObject({ error: "timed-out" });
   });
 });
 
@@ -106,7 +109,7 @@ describe("TLS", () => {
     const server = await startVersionServer();
     server.handle = respondWithVersion("9.1.0");
     const keys = { "ca.crt": await caOf() };
-    expect(await queryServer(server, { keys })).toEqual({ kind: "unreachable", fault });
+    expect(await queryServer(server, { keys })).toEqual({ kind: "unreachable", error: fault });
     expect(server.requests).toEqual([]);
   });
 
@@ -117,7 +120,7 @@ describe("TLS", () => {
     });
     const server = await startVersionServer();
     expect(await queryServer(server, { keys: { "ca.crt": "" } })).toMatchObject({
-      fault: "tls-failed",
+      error: "tls-failed",
     });
   });
 
@@ -144,7 +147,7 @@ describe("TLS", () => {
     const port = typeof address === "object" && address !== null ? address.port : 0;
     const url = `https://127.0.0.1:${port}`;
     expect(await queryServer(server, { keys: { url }, allow: ["127.0.0.1"] })).toMatchObject({
-      fault: "tls-failed",
+      error: "tls-failed",
     });
   });
 });
@@ -179,7 +182,7 @@ describe("the allow list", () => {
   ])("%s", async (_name, asking, fault) => {
     const server = await startVersionServer();
     server.handle = respondWithVersion("9.1.0");
-    expect(await queryServer(server, asking)).toEqual({ kind: "unreachable", fault });
+    expect(await queryServer(server, asking)).toEqual({ kind: "unreachable", error: fault });
     expect(server.requests).toEqual([]);
   });
 });

@@ -151,7 +151,7 @@ describe("bounds", () => {
   test("any annotation text gives items or errors, and never throws", () => {
     fc.assert(
       fc.property(fc.string({ unit: "grapheme" }), (value) => {
-        const { items, faults } = parseAfter({
+        const { items, errors: faults } = parseAfter({
           object: idFrom("ConfigMap/n/a"),
           value,
           scopeOf: () => undefined,

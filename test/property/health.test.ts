@@ -110,7 +110,7 @@ describe("health", () => {
         declaresObservedGeneration: fc.boolean(),
       }),
       readAtMs: fc.constant(0),
-      source: fc.constant("fresh" as const),
+      freshness: fc.constant("fresh" as const),
       rule: fc.option(
         fc.record({
           ready: fc.option(fc.constantFrom(...CONDITIONS), { nil: undefined }),

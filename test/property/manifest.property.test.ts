@@ -52,7 +52,7 @@ describe("nothing throws on arbitrary YAML text", () => {
       fc.property(anyText, (text) => {
         const parsed = parseFile({ path: "f.yaml", text });
         const said = parsed.ok
-          ? [...parsed.value.manifests, ...parsed.value.lints, ...parsed.value.leftOut]
+          ? [...parsed.value.manifests, ...parsed.value.warnings, ...parsed.value.leftOut]
           : parsed.problems;
         expect(said).not.toEqual([]);
       }),

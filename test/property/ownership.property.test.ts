@@ -83,7 +83,7 @@ function snapshot(live: JsonObject, desired: JsonObject): DriftFinding {
     desired,
     rules: { manager: "lockstep", renamedFrom: [], allow: [] },
     neverTouched: { revert: [], labels: [] },
-    released: [],
+    unmanaged: [],
     clean: desired,
     applied: applyAs("lockstep", live, desired),
   });
@@ -95,7 +95,12 @@ function valueDrifts(finding: DriftFinding): readonly FoundDrift[] {
 
 function patched(live: JsonObject, found: readonly FoundDrift[]): JsonObject {
   const moves = found.flatMap((each) => each.moves);
-  const { patch, left } = planTransfer({ live, manager: "lockstep", apiVersion: "v1", moves });
+  const { patch, skipped: left } = planTransfer({
+    live,
+    manager: "lockstep",
+    apiVersion: "v1",
+    moves,
+  });
   expect(left).toEqual([]);
   const [list] = patch;
   if (list === undefined) return live;

@@ -121,13 +121,15 @@ describe("planPass", () => {
             step === undefined ? [] : [[objectKey(ref.id), writtenBy(step)] as const],
           ),
         );
-        const memory = learnOutcomes(first.plan, results, first.snapshot);
+        const history = learnOutcomes(first.plan, results, first.snapshot);
         const live = new Map([
           ...(context.live ?? []).map((object) => [keyOf(object), object] as const),
           ...[...results].map(([key, { object }]) => [key, object] as const),
         ]);
         const absent = (context.absent ?? []).filter((id) => !live.has(keyFrom(id)));
-        const next = planPass(snapshotOf({ ...context, live: [...live.values()], absent, memory }));
+        const next = planPass(
+          snapshotOf({ ...context, live: [...live.values()], absent, history }),
+        );
         expect(planLines(next).filter((line) => !/^(?:keep|hold) /.test(line))).toEqual([]);
         expect(next.objects).toHaveLength(all.length);
       }),

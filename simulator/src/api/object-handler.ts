@@ -45,7 +45,7 @@ interface ObjectsContext {
 /** @throws {StatusError} */
 export function handleObjects(objectsRequest: ObjectsRequest, context: ObjectsContext): Reply {
   const { request, target, verb } = objectsRequest;
-  const { context: world } = context;
+  const { context: cluster } = context;
   const { resource, namespace, subresource } = target;
   // Custom kinds also accept a create at an object's path, and take the name from the body.
   const name = verb === "create" && subresource === "" ? "" : target.name;
@@ -58,9 +58,9 @@ export function handleObjects(objectsRequest: ObjectsRequest, context: ObjectsCo
   const { contentType, body } = textOf(objectsRequest, context);
   const result = handleCall(
     { verb, resource, namespace, name, subresource, query, contentType, body, userAgent },
-    world,
+    cluster,
   );
-  return replyOf(result, { asked: objectsRequest, form, now: world.now() });
+  return replyOf(result, { asked: objectsRequest, form, now: cluster.now() });
 }
 
 /** The body as text, with protobuf converted to JSON. @throws {StatusError} 400. */
@@ -123,7 +123,7 @@ function resourceToFormat({ resource, subresource }: ObjectsTarget): FormattedRe
 
 interface WatchContext {
   readonly context: ClusterContext;
-  readonly told: WatchLineCache;
+  readonly lineCache: WatchLineCache;
   readonly onInternalError: (error: unknown) => void;
 }
 
@@ -135,7 +135,7 @@ interface WatchContext {
 export function handleWatch(
   { request, target }: Omit<ObjectsRequest, "body" | "verb">,
   client: WatchClient,
-  { context, told: lineCache, onInternalError }: WatchContext,
+  { context, lineCache, onInternalError }: WatchContext,
 ): () => void {
   const { resource, namespace, name } = target;
   const { query } = request;
@@ -147,7 +147,7 @@ export function handleWatch(
     resource,
     namespace,
     options,
-    told: lineCache,
+    lineCache,
     // Table lines cannot be shared: ages depend on the time, and only the first line has the
     // columns.
     form: form.shape === "table" ? undefined : `${form.shape} ${form.version}`,

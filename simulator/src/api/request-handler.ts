@@ -26,7 +26,7 @@ export interface RequestContext {
   readonly isAllowed: (authorization: string) => boolean;
   readonly onInternalError: (error: unknown) => void;
   readonly backlog: Backlog;
-  readonly told: WatchLineCache;
+  readonly lineCache: WatchLineCache;
   /** The stop functions of the running watches. */
   readonly watches: Set<() => void>;
 }

@@ -109,7 +109,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<Running
     isAllowed: tokenCheck(options.token),
     onInternalError: options.onInternalError,
     backlog: openBacklog(),
-    told: new WatchLineCache(),
+    lineCache: new WatchLineCache(),
     watches,
   };
   serve(server, context);

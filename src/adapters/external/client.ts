@@ -36,16 +36,16 @@ const ADDRESSES_MAX = 8;
  */
 export function createExternalClient(options: ExternalOptions): ExternalPort {
   return {
-    async ask(query) {
+    async query(query) {
       const timeout = AbortSignal.timeout(options.timeoutMs ?? TIMEOUT_MS);
       const signal =
         query.signal === undefined ? timeout : AbortSignal.any([timeout, query.signal]);
       try {
         return await queryTarget(query, { ...options, signal });
       } catch (error) {
-        const fault = classifyError(error);
-        if (fault === undefined) throw error;
-        return { kind: "unreachable", fault };
+        const errorCode = classifyError(error);
+        if (errorCode === undefined) throw error;
+        return { kind: "unreachable", error: errorCode };
       }
     },
   };
@@ -58,13 +58,13 @@ async function queryTarget(
   options: QueryOptions,
 ): Promise<ExternalResult> {
   const read = readTargetSecret(secret);
-  if (!read.ok) return { kind: "unreachable", fault: read.fault };
+  if (!read.ok) return { kind: "unreachable", error: read.error };
   const endpoint = findEndpoint(kind, endpoints);
-  if (endpoint === undefined) return { kind: "unreachable", fault: "unknown-kind" };
+  if (endpoint === undefined) return { kind: "unreachable", error: "unknown-kind" };
   const { access } = read;
-  if (!isAllowedHost(access.url, allow)) return { kind: "unreachable", fault: "not-allowed" };
+  if (!isAllowedHost(access.url, allow)) return { kind: "unreachable", error: "not-allowed" };
   const addresses = await unlessAborted(findAddresses(access, options), options.signal);
-  if (addresses === undefined) return { kind: "unreachable", fault: "address-refused" };
+  if (addresses === undefined) return { kind: "unreachable", error: "address-refused" };
   return await fetchVersion(access, endpoint, addresses, options.signal);
 }
 
@@ -144,13 +144,13 @@ async function readVersionResponse(
   endpoint: EndpointEntry,
 ): Promise<ExternalResult> {
   if (response.status !== 200)
-    return { kind: "unreachable", fault: errorForStatus(response.status) };
+    return { kind: "unreachable", error: errorForStatus(response.status) };
   const body = await response.read(RESPONSE_BYTES_MAX);
-  if (body === undefined) return { kind: "unreachable", fault: "too-large" };
+  if (body === undefined) return { kind: "unreachable", error: "too-large" };
   const json = parseJson(body.toString("utf8"));
   const version = readExternalVersion(endpoint, json ?? null);
   return version === undefined
-    ? { kind: "unreachable", fault: "no-version" }
+    ? { kind: "unreachable", error: "no-version" }
     : { kind: "version", version };
 }
 

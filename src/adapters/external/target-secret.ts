@@ -13,7 +13,7 @@ export interface TargetAccess {
 
 type ParsedAccess =
   | { readonly ok: true; readonly access: TargetAccess }
-  | { readonly ok: false; readonly fault: ExternalErrorCode };
+  | { readonly ok: false; readonly error: ExternalErrorCode };
 
 const URL_LENGTH_MAX = 2_048;
 
@@ -29,12 +29,12 @@ export function readTargetSecret(secret: JsonObject): ParsedAccess {
   const url = secretValue(secret, "url")?.trim();
   const authorization = authorizationOf(secret);
   if (url === undefined || authorization === undefined) {
-    return { ok: false, fault: "no-credentials" };
+    return { ok: false, error: "no-credentials" };
   }
   const parsed = parseUrl(url);
-  if (parsed === undefined) return { ok: false, fault: "bad-url" };
+  if (parsed === undefined) return { ok: false, error: "bad-url" };
   const ca = secretValue(secret, "ca.crt");
-  if (ca !== undefined && !isCertificate(ca)) return { ok: false, fault: "bad-ca" };
+  if (ca !== undefined && !isCertificate(ca)) return { ok: false, error: "bad-ca" };
   return { ok: true, access: { url: parsed, authorization, ca } };
 }
 

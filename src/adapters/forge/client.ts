@@ -63,7 +63,7 @@ export class ForgeClient {
   }
 
   /** Sends the request and returns the JSON of a 2xx response. Throws for any other. */
-  async ask(request: ForgeRequest): Promise<Json> {
+  async request(request: ForgeRequest): Promise<Json> {
     return this.expect(await this.send(request), request);
   }
 
@@ -112,7 +112,7 @@ export class ForgeClient {
         status: response.status,
         headers: response.joinedHeaders(),
         json,
-        said: forgeErrorText(json, [token]),
+        detail: forgeErrorText(json, [token]),
       };
     } catch (error) {
       throw this.#translate(error);

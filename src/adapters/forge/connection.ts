@@ -20,7 +20,7 @@ import { createGitLabForge, gitLabHeaders } from "./gitlab.ts";
 import { PreviewApi } from "./previews.ts";
 
 /** Passed in by `main.ts`. This adapter never reads the environment. */
-export interface ForgeSurroundings extends NetworkSettings {
+export interface ForgeConnectionOptions extends NetworkSettings {
   /** The folder of the config file; paths in the config are relative to it. */
   readonly configFolder: string;
   /** The value of the variable that `tokenEnv` names. */
@@ -46,7 +46,7 @@ const FORGES = {
 /** Opens the forge of a stack's pull request. Sends no request. */
 export function openForge(
   config: PullRequestConfig,
-  options: ForgeSurroundings,
+  options: ForgeConnectionOptions,
 ): ForgePort & { readonly previews: PreviewForge } {
   const { api, repository } = config;
   const { create, headersOf } = FORGES[config.forge];
@@ -56,14 +56,14 @@ export function openForge(
 }
 
 /** Reads no file and sends no request. */
-export function openGitHubApp(config: GitHubAppConfig, options: ForgeSurroundings): GitHubApp {
+export function openGitHubApp(config: GitHubAppConfig, options: ForgeConnectionOptions): GitHubApp {
   const privateKeyFile = resolve(options.configFolder, config.privateKeyFile);
   return new GitHubApp({ ...accessOf(config, options), appId: config.appId, privateKeyFile });
 }
 
 function accessOf(
   config: PullRequestConfig | GitHubAppConfig,
-  options: ForgeSurroundings,
+  options: ForgeConnectionOptions,
 ): Omit<ForgeAccess, "readToken" | "headersOf"> {
   const { configFolder, httpsProxy, noProxy } = options;
   return {
@@ -80,7 +80,7 @@ function accessOf(
 
 function tokenReader(
   { tokenFile, tokenEnv, githubApp }: PullRequestConfig,
-  options: ForgeSurroundings,
+  options: ForgeConnectionOptions,
 ): () => Promise<string> {
   const { configFolder, token } = options;
   if (githubApp !== undefined) {

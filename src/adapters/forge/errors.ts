@@ -8,7 +8,7 @@ export interface ResponseSummary {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   /** The forge's error message, masked and truncated. May be empty. */
-  readonly said: string;
+  readonly detail: string;
 }
 
 interface FailedRequest {
@@ -21,7 +21,7 @@ interface FailedRequest {
 
 /** Turns a non-2xx response into an error with advice. */
 export function translateForgeError(response: ResponseSummary, request: FailedRequest): ForgeError {
-  const { status, said: detail } = response;
+  const { status, detail } = response;
   const where = `${request.api}: ${request.repository}`;
   const quoted = detail === "" ? `${status}` : `${status}: ${detail}`;
   const retryAtMs = readRetryTime(response, request.nowMs);
@@ -113,7 +113,7 @@ function readRetryTime(response: ResponseSummary, nowMs: number): number | undef
 }
 
 /** GitHub also uses 403 for rate limits. */
-function isRateLimited({ status, headers, said: detail }: ResponseSummary): boolean {
+function isRateLimited({ status, headers, detail }: ResponseSummary): boolean {
   if (status === 429) return true;
   if (status === 503) return headers["retry-after"] !== undefined;
   return (

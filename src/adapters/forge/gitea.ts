@@ -126,7 +126,7 @@ async function createLabel(
   http: ForgeClient,
   { root, name, action }: { readonly root: string; readonly name: string; readonly action: string },
 ): Promise<number> {
-  const created = await http.ask({
+  const created = await http.request({
     method: "POST",
     path: `${root}/labels`,
     body: { name, color: LABEL_COLOR },

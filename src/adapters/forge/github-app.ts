@@ -84,7 +84,7 @@ export class GitHubApp {
     }
     throw new ForgeError(
       "unauthorized",
-      `${api}: ${repository}: cannot ${request.action} (${response.status}: ${response.said}): ${advice}`,
+      `${api}: ${repository}: cannot ${request.action} (${response.status}: ${response.detail}): ${advice}`,
     );
   }
 

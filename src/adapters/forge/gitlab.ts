@@ -65,7 +65,7 @@ export function createGitLabForge(
     createPullRequest: async (request) => await create(project, request),
     async updatePullRequest(number, { title, body }) {
       checkTextLimits({ title, body }, LIMITS, target.api);
-      await http.ask({
+      await http.request({
         method: "PUT",
         path: `${root}/merge_requests/${number}`,
         body: { title, description: escapeQuickActions(body) },
@@ -73,7 +73,7 @@ export function createGitLabForge(
       });
     },
     async addLabels(number, labels) {
-      await http.ask({
+      await http.request({
         method: "PUT",
         path: `${root}/merge_requests/${number}`,
         // GitLab creates missing labels.
@@ -83,7 +83,7 @@ export function createGitLabForge(
     },
     async comment(number, body) {
       checkTextLimits({ body }, LIMITS, target.api);
-      await http.ask({
+      await http.request({
         method: "POST",
         path: `${root}/merge_requests/${number}/notes`,
         body: { body: escapeQuickActions(body) },
@@ -124,10 +124,10 @@ async function create(
 async function closePullRequest({ http, api, root }: Project, number: number): Promise<void> {
   const path = `${root}/merge_requests/${number}`;
   const action = `close merge request ${number}`;
-  const current = await http.ask({ method: "GET", path, action });
+  const current = await http.request({ method: "GET", path, action });
   // Check the state first: the response to closing a merged request varies by GitLab version.
   if (readPullRequest(current, parse, api).state !== "open") return;
-  await http.ask({ method: "PUT", path, body: { state_event: "close" }, action });
+  await http.request({ method: "PUT", path, body: { state_event: "close" }, action });
 }
 
 async function find(

@@ -61,7 +61,7 @@ export function createFileUrlFinder({
   let page: string | undefined;
   return async ({ branch, path }) => {
     const request = { method: "GET", path: root, action: "read the repository" } as const;
-    page ??= textAt(await http.ask(request), field) ?? "";
+    page ??= textAt(await http.request(request), field) ?? "";
     if (!/^https?:/i.test(page) || !URL.canParse(page)) return undefined;
     const { origin, pathname } = new URL(page);
     const segments = [between, branch, path].flatMap((each) => each.split("/"));

@@ -62,11 +62,11 @@ export class PreviewApi implements PreviewForge {
     let found = mergeBase;
     if (this.#forge === "gitlab") {
       const path = `${this.#root}/repository/merge_base?refs[]=${tip}&refs[]=${headCommit}`;
-      found = textAt(await this.#http.ask({ ...request, path }), "id");
+      found = textAt(await this.#http.request({ ...request, path }), "id");
     } else if (this.#forge === "github") {
       // Only the first page carries the patches, which can exceed the limit of a response.
       const path = `${this.#root}/compare/${tip}...${headCommit}?per_page=1&page=2`;
-      found = textAt(await this.#http.ask({ ...request, path }), "merge_base_commit", "sha");
+      found = textAt(await this.#http.request({ ...request, path }), "merge_base_commit", "sha");
     }
     if (found !== undefined && COMMIT.test(found)) return found;
     throw new ForgeError(
@@ -98,7 +98,7 @@ export class PreviewApi implements PreviewForge {
 
   async editComment(number: number, { id, body }: ForgeComment): Promise<void> {
     const action = `edit a comment on pull request ${number}`;
-    await this.#http.ask(
+    await this.#http.request(
       this.#forge === "gitlab"
         ? {
             method: "PUT",
@@ -114,7 +114,7 @@ export class PreviewApi implements PreviewForge {
   async #mayBeOurs(comment: Json): Promise<boolean> {
     try {
       const request = { method: "GET", path: "/user", action: "read its own user" } as const;
-      this.#user ??= { id: numberAt(await this.#http.ask(request), "id") };
+      this.#user ??= { id: numberAt(await this.#http.request(request), "id") };
     } catch (error) {
       if (!(error instanceof ForgeError) || error.code !== "forbidden") throw error;
       this.#user = { id: undefined };

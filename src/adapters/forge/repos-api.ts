@@ -50,7 +50,7 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
     createPullRequest: async (request) => await create(dialect, request),
     async updatePullRequest(number, { title, body }) {
       checkTextLimits({ title, body }, limits, api);
-      await http.ask({
+      await http.request({
         method: "PATCH",
         path: `${root}/pulls/${number}`,
         body: { title, body },
@@ -60,11 +60,11 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
     async addLabels(number, names) {
       const action = `label pull request ${number}`;
       const body = { labels: await dialect.chooseLabels(names, action) };
-      await http.ask({ method: "POST", path: `${root}/issues/${number}/labels`, body, action });
+      await http.request({ method: "POST", path: `${root}/issues/${number}/labels`, body, action });
     },
     async comment(number, body) {
       checkTextLimits({ body }, limits, api);
-      await http.ask({
+      await http.request({
         method: "POST",
         path: `${root}/issues/${number}/comments`,
         body: { body },
@@ -75,7 +75,7 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
     findFilePage: createFileUrlFinder({ ...dialect, field: "html_url" }),
     async setCommitStatus(commit, { context, state, description, url }) {
       checkTextLimits({ description }, limits, api);
-      await http.ask({
+      await http.request({
         method: "POST",
         path: `${root}/statuses/${encodeURIComponent(commit)}`,
         body: {
@@ -118,16 +118,16 @@ async function create(dialect: ReposDialect, request: NewPullRequest): Promise<P
   const { http, api, root, limits } = dialect;
   const { head, base, title, body } = request;
   checkTextLimits({ title, body }, limits, api);
-  const question = {
+  const forgeRequest = {
     method: "POST",
     path: `${root}/pulls`,
     body: { head, base, title, body },
     action: "open a pull request",
   } as const;
-  const response = await http.send(question);
+  const response = await http.send(forgeRequest);
   const found = DUPLICATE_STATUS.has(response.status) ? await find(dialect, request) : undefined;
   if (found?.state === "open") return found;
-  return readPullRequest(http.expect(response, question), parse, api);
+  return readPullRequest(http.expect(response, forgeRequest), parse, api);
 }
 
 async function closePullRequest({ http, api, root }: ReposDialect, number: number): Promise<void> {
@@ -136,7 +136,7 @@ async function closePullRequest({ http, api, root }: ReposDialect, number: numbe
   const request = { method: "PATCH", path, body: { state: "closed" }, action } as const;
   const response = await http.send(request);
   if (NOT_OPEN_STATUS.has(response.status)) {
-    const current = await http.ask({ method: "GET", path, action });
+    const current = await http.request({ method: "GET", path, action });
     if (readPullRequest(current, parse, api).state !== "open") return;
   }
   http.expect(response, request);

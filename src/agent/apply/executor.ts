@@ -38,7 +38,7 @@ export interface Execution {
   /** The outcome of each step of the plan. */
   readonly results: ReadonlyMap<ObjectKey, Outcome>;
   /** The outcome of removing each revert request's annotation. */
-  readonly answers: ReadonlyMap<ObjectKey, Outcome>;
+  readonly acknowledgements: ReadonlyMap<ObjectKey, Outcome>;
   readonly steps: readonly PassStep[];
   /** The number of requests that changed something. */
   readonly writes: number;
@@ -62,9 +62,9 @@ interface SlowWrite {
   readonly outcome: Outcome | undefined;
 }
 
-type StepOutcomes = Pick<Execution, "results" | "answers">;
+type StepOutcomes = Pick<Execution, "results" | "acknowledgements">;
 
-const NOTHING_SENT: StepOutcomes = { results: new Map(), answers: new Map() };
+const NOTHING_SENT: StepOutcomes = { results: new Map(), acknowledgements: new Map() };
 
 /** Executes plans, and tracks slow writes until their outcome can be recorded. */
 export class Executor {
@@ -106,15 +106,24 @@ export class Executor {
       steps.push(...describeStep(key, "why" in step ? step.why : "prune", outcome));
       writes += countWrites(step, outcome);
     }
-    for (const [key, outcome] of sent.answers) {
+    for (const [key, outcome] of sent.acknowledgements) {
       steps.push(...describeStep(key, "answer", outcome));
       if (outcome.kind === "written") writes += 1;
     }
     for (const key of ended.keys()) this.#slowWrites.delete(key);
     const isMoving =
       ended.size > 0 ||
-      [...sent.results.values(), ...sent.answers.values()].some(({ kind }) => kind !== "refused");
-    return { plan: merged, results, answers: sent.answers, steps, writes, isMoving };
+      [...sent.results.values(), ...sent.acknowledgements.values()].some(
+        ({ kind }) => kind !== "refused",
+      );
+    return {
+      plan: merged,
+      results,
+      acknowledgements: sent.acknowledgements,
+      steps,
+      writes,
+      isMoving,
+    };
   }
 
   async #send(plan: Plan, scope: ApplySetScope, isLeader: () => boolean): Promise<StepOutcomes> {
@@ -146,12 +155,12 @@ export class Executor {
       send: async (step, request) => this.#sendStep(plan, step, request),
     };
     const written = await executeSteps(steps, options);
-    const answers = await acknowledgeRevertRequests(plan.active, written, options);
+    const acknowledgements = await acknowledgeRevertRequests(plan.active, written, options);
     const deleted = await executeSteps(
       plan.orphans.flatMap(({ step }) => step ?? []),
       options,
     );
-    return { results: new Map([...written, ...deleted]), answers };
+    return { results: new Map([...written, ...deleted]), acknowledgements };
   }
 
   async #sendStep(
@@ -197,7 +206,7 @@ export class Executor {
     } else if (outcome.kind === "written") {
       ports.metrics.written({ stack: config.name, verb: "answer", count: 1 });
     } else if (outcome.kind === "refused") {
-      const { code, message } = outcome.refusal;
+      const { code, message } = outcome.error;
       ports.log.warn(`cannot complete the revert request: ${message}`, { id: key, code });
     }
     return outcome;
@@ -206,7 +215,7 @@ export class Executor {
 
 function hasSteps({ active, orphans }: Plan): boolean {
   return (
-    active.some(({ step, answer }) => (step ?? answer) !== undefined) ||
+    active.some(({ step, acknowledge }) => (step ?? acknowledge) !== undefined) ||
     orphans.some(({ step }) => step !== undefined)
   );
 }

@@ -71,7 +71,7 @@ export async function acknowledgeRevertRequests(
   writes: ReadonlyMap<ObjectKey, Outcome>,
   options: StepOptions,
 ): Promise<ReadonlyMap<ObjectKey, Outcome>> {
-  const steps = objects.flatMap(({ answer, ref, step }) => {
+  const steps = objects.flatMap(({ acknowledge: answer, ref, step }) => {
     const live =
       answer && (step === undefined ? answer.live : writes.get(objectKey(ref.id))?.object);
     return live === undefined ? [] : [{ ref, live }];
@@ -123,7 +123,7 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
   } catch (error) {
     const failure = { ...failureOf(error), isHalfDone };
     return failure.kind === "refused" && live === undefined
-      ? { ...failure, refusal: asCreateError(failure.refusal) }
+      ? { ...failure, error: asCreateError(failure.error) }
       : failure;
   }
 }
@@ -158,7 +158,7 @@ function failureOf(error: unknown): Extract<StepResult, { readonly kind: "confli
   const { code, message, retry } = error;
   return code === "conflict"
     ? { kind: "conflict" }
-    : { kind: "refused", refusal: { code, message, retry } };
+    : { kind: "refused", error: { code, message, retry } };
 }
 
 /** Counts the requests that changed something. An ownership transfer is a separate request. */

@@ -75,7 +75,7 @@ export class Autoscalers {
         listErrors.set(selection.namespace, state.reason);
       }
     }
-    return { live, unlisted: listErrors };
+    return { live, listFailed: listErrors };
   }
 
   #isKedaInUse(kinds: readonly KindAtVersion[]): boolean {
@@ -132,7 +132,7 @@ export async function listAutoscalers(
   }
   return {
     live,
-    unlisted: listErrors,
+    listFailed: listErrors,
     replicasPaths: new Map(path === undefined ? [] : [[kindKey(id), path]]),
   };
 }

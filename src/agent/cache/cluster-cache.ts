@@ -79,13 +79,13 @@ export interface ObservedState
   extends Pick<
     Snapshot,
     | "observations"
-    | "readings"
+    | "rollouts"
     | "gone"
     | "edits"
     | "members"
     | "autoscalers"
     | "sources"
-    | "unlisted"
+    | "listFailed"
     | "listForbidden"
   > {
   readonly index: RevisionIndex;
@@ -154,7 +154,7 @@ export class ClusterCache {
   }
 
   /** `undefined` before the first observation. */
-  get readings(): Snapshot["readings"] | undefined {
+  get rollouts(): Snapshot["rollouts"] | undefined {
     return this.#version === 0 ? undefined : this.#rolloutStatuses;
   }
 
@@ -208,7 +208,7 @@ export class ClusterCache {
       index,
       changed,
       observations: this.#observations,
-      readings: this.#rolloutStatuses,
+      rollouts: this.#rolloutStatuses,
       gone: this.#deleted,
       edits: this.#edits,
       members: this.#members,
@@ -528,7 +528,7 @@ export class ClusterCache {
       owned,
       facts,
       readAtMs: this.#setup.ports.clock.now(),
-      source: "cache",
+      freshness: "cache",
     });
     return true;
   }

@@ -99,7 +99,7 @@ export class MemberKinds {
 
   /** Finds out which of the unserved kinds were removed from the cluster. */
   async findRemoved(): Promise<void> {
-    for (const [kind, reason] of this.findListFailures().unlisted) {
+    for (const [kind, reason] of this.findListFailures().listFailed) {
       if (reason !== NOT_SERVED || this.#inGit.includes(kind) || !this.#isDue(kind)) continue;
       if (await isKindRemoved(this.#ports.ownCluster, kind)) {
         this.#removed.add(kind);
@@ -112,7 +112,7 @@ export class MemberKinds {
   }
 
   /** Kinds whose members may not all be visible. Read this together with the members, since a watch can fail at any time. */
-  findListFailures(): Pick<Snapshot, "unlisted" | "listForbidden"> {
+  findListFailures(): Pick<Snapshot, "listFailed" | "listForbidden"> {
     const listFailed = new Map(this.#unserved.map((kind) => [kind, NOT_SERVED]));
     const listForbidden = new Map<string, string>();
     for (const selection of this.#selections()) {
@@ -125,7 +125,7 @@ export class MemberKinds {
     }
     for (const kind of this.#removed)
       if (listFailed.get(kind) === NOT_SERVED) listFailed.delete(kind);
-    return { unlisted: listFailed, listForbidden };
+    return { listFailed, listForbidden };
   }
 
   /** Kinds in Git whose watch has failed after a good list. Their cached objects may be out of date. */

@@ -37,7 +37,7 @@ export type BlameResult =
 export interface UnknownResult {
   readonly kind: "unknown";
   readonly problems: readonly Problem[];
-  readonly refusal: ErrorStatus | undefined;
+  readonly error: ErrorStatus | undefined;
 }
 
 /**
@@ -116,7 +116,7 @@ async function readDesired(
   return {
     desired: buildDesiredObject({ ...applied, body }, stamp).body,
     revision,
-    released: findUnmanagedPaths({ id: manifest.id, body: manifest.body, live }, inputs).paths,
+    unmanaged: findUnmanagedPaths({ id: manifest.id, body: manifest.body, live }, inputs).paths,
   };
 }
 
@@ -171,5 +171,5 @@ async function findRef(
 
 export function unknownResult(stack: Reconciler): UnknownResult {
   const problems = stack.source.desired === undefined ? stack.source.problems : [];
-  return { kind: "unknown", problems, refusal: stack.errors.get("source") };
+  return { kind: "unknown", problems, error: stack.errors.get("source") };
 }

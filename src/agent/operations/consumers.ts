@@ -7,7 +7,7 @@ import { type UnknownResult, unknownResult } from "./blame.ts";
 
 /** The consumers of a Secret or ConfigMap in one stack, or the reason why Git cannot be read. */
 export type ConsumersResult =
-  | { readonly kind: "known"; readonly answer: StackConsumers }
+  | { readonly kind: "known"; readonly consumers: StackConsumers }
   | UnknownResult;
 
 /**
@@ -33,7 +33,7 @@ export async function findConsumers(
   const observation = await ports.cluster.read({ id, apiVersion: "v1" });
   return {
     kind: "known",
-    answer: {
+    consumers: {
       name: config.name,
       id: objectKey(id),
       source: observation.kind === "not-served" ? "unreadable" : observation.kind,

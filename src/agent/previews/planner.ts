@@ -216,9 +216,8 @@ export class PreviewPlanner {
       const isTransient =
         outage !== undefined ||
         planned.plan.active.some(
-          ({ refusal, blockers }) =>
-            refusal?.retry === "after-wait" ||
-            blockers.some(({ reason }) => reason === "Unreadable"),
+          ({ error, blockers }) =>
+            error?.retry === "after-wait" || blockers.some(({ reason }) => reason === "Unreadable"),
         );
       return { review, isTransient: isTransient && review.failures.length > 0 };
     } finally {
@@ -271,7 +270,7 @@ export class PreviewPlanner {
           passStarted: () => undefined,
           passEnded: () => undefined,
         },
-        external: { ask: async () => ({ kind: "unpolled" }) },
+        external: { query: async () => ({ kind: "unpolled" }) },
         log: { debug, info: debug, warn: debug, error: debug },
       },
     };

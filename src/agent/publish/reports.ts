@@ -31,7 +31,7 @@ const EMPTY_GRAPH: Graph = {
   unversioned: new Set(),
   cycles: [],
   refused: new Map(),
-  lints: [],
+  warnings: [],
 };
 
 type Context = Omit<PublisherContext, "state">;

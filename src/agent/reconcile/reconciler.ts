@@ -197,7 +197,7 @@ export class Reconciler {
     if (errors.has("cluster") || errors.has("source")) return true;
     if (status.problems.length > 0 && source.desired === undefined) return true;
     if (this.#dependencies.isWaiting) return false;
-    if (this.planning.memory.isRetrying) return false;
+    if (this.planning.history.isRetrying) return false;
     return (
       source.tip !== "" &&
       (status.revision === source.tip || source.isTipRejected) &&
@@ -276,7 +276,7 @@ export class Reconciler {
   /** Before the first pass, marks the stored status as old. @returns whether there is one. @throws {ClusterError} */
   async withdrawStoredStatus(): Promise<boolean> {
     await this.restore();
-    this.planning.memory.mergeFights((await this.state.read()).content);
+    this.planning.history.mergeFights((await this.state.read()).content);
     this.#status.markNotEnforcing();
     return this.status.notEnforcing !== undefined;
   }
@@ -341,7 +341,7 @@ export class Reconciler {
     }
     this.requests.throwInternalError();
     await this.restore();
-    planning.memory.mergeFights((await state.read()).content);
+    planning.history.mergeFights((await state.read()).content);
     await source.activate();
     const { active } = source;
     if (active === undefined) return this.#passWithoutRevision(isLeader);
@@ -406,7 +406,9 @@ export class Reconciler {
       }
     } else if (
       steps.some(({ kind }) => kind === "refused") ||
-      plan.active.some(({ cause, refusal, pending }) => (cause ?? refusal ?? pending) !== undefined)
+      plan.active.some(
+        ({ cause, error: refusal, pending }) => (cause ?? refusal ?? pending) !== undefined,
+      )
     ) {
       this.#registry.collectSecrets();
     }
@@ -443,7 +445,7 @@ export class Reconciler {
     const future = [
       ...[Date.parse(this.state.suspension?.until ?? "")].filter((atMs) => atMs > nowMs),
       // A retry that became due during the pass has not been made.
-      ...[...this.planning.memory.retryTimesMs].filter((atMs) => atMs > (passStartMs ?? nowMs)),
+      ...[...this.planning.history.retryTimesMs].filter((atMs) => atMs > (passStartMs ?? nowMs)),
     ];
     const first = [plannedMs, retryAtMs, this.#dependencies.retryAtMs, ...future].reduce<number>(
       (earliest, atMs) => Math.min(earliest, atMs ?? Infinity),

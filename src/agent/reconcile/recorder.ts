@@ -36,7 +36,7 @@ const CONTESTED_MAX = 20;
 interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "queue"> {
   readonly state: StateStore;
   readonly cache: Pick<ClusterCache, "mayHaveMembers" | "hasEarlierMembers">;
-  readonly planning: Pick<PlannerState, "memory" | "receipts">;
+  readonly planning: Pick<PlannerState, "history" | "receipts">;
   readonly executor: Pick<Executor, "slowKeys">;
   readonly requests: SlowRequests;
   readonly reports: ReportPublisher;
@@ -88,9 +88,9 @@ export class Recorder {
   async flush(): Promise<void> {
     const { elector, planning, state } = this.#parts;
     if (state.current === undefined) return;
-    const texts = planning.memory.storedFights;
+    const texts = planning.history.storedFights;
     await state.write(() => (elector.isLeader ? { ...texts, ...this.#storedFields() } : {}));
-    planning.memory.noteStored(texts);
+    planning.history.noteStored(texts);
   }
 
   restore(stored: StackStatus): void {
@@ -103,7 +103,7 @@ export class Recorder {
 
   async #store(pass: RecordedPass | undefined, isLeader: () => boolean): Promise<void> {
     const {
-      planning: { memory },
+      planning: { history },
       queue,
       setup,
       state,
@@ -114,9 +114,9 @@ export class Recorder {
     const revision = pass?.plan.revision ?? content.revision;
     const urgent = pass && {
       scope: await this.#exactScope(pass, content.scope),
-      endedJobs: memory.endedJobs,
+      endedJobs: history.endedJobs,
     };
-    const fights = pass && memory.storedFights;
+    const fights = pass && history.storedFights;
     const dueInMs = this.#writtenAtMs + STATUS_EVERY_MS - clock.now();
     if (
       dueInMs > 0 &&
@@ -139,7 +139,7 @@ export class Recorder {
           }
         : {},
     );
-    if (fights !== undefined) memory.noteStored(fights);
+    if (fights !== undefined) history.noteStored(fights);
     if (isWritten) this.#writtenAtMs = clock.now();
   }
 

@@ -27,7 +27,7 @@ interface Parts {
   readonly state: Pick<StateStore, "current" | "suspension">;
   readonly errors: Pick<StackErrors, "list">;
   readonly cache: Pick<ClusterCache, "kinds" | "findErrors" | "findWarnings">;
-  readonly planning: Pick<PlannerState, "memory" | "hasSlowObjects">;
+  readonly planning: Pick<PlannerState, "history" | "hasSlowObjects">;
   readonly promoter: Pick<Promoter, "status">;
   readonly pullRequests: Pick<PullRequestPublisher, "proposal">;
 }
@@ -116,8 +116,8 @@ export class StatusTracker {
       secrets: source.inputs.secrets,
       tip: source.tip,
       problems: source.problems,
-      lints: [
-        ...(source.active?.lints ?? []),
+      warnings: [
+        ...(source.active?.warnings ?? []),
         ...explainListForbidden(snapshot.listForbidden.keys()),
         ...stale,
         ...cache.findWarnings(),
@@ -130,8 +130,8 @@ export class StatusTracker {
         proposalMs: setup.proposalRules.proposalMs,
         timeText,
       }),
-      fights: describeFights(planning.memory.fights, {
-        left: findUnenforcedFights(plan),
+      fights: describeFights(planning.history.fights, {
+        unenforced: findUnenforcedFights(plan),
         rules: setup.rules.fights,
         nowMs,
         timeText,

@@ -38,7 +38,7 @@ export interface CheckOutOptions extends ContentOptions, BuildOptions {
 
 export interface CheckedOut {
   readonly desired: DesiredState;
-  readonly lints: readonly Warning[];
+  readonly warnings: readonly Warning[];
   /** Files that contain no Kubernetes object, sorted by path. */
   readonly leftOut: readonly SkippedInput[];
   /** Kinds whose scope is unknown. They were assumed to be namespaced. */
@@ -93,15 +93,15 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const manifests = await withDigests(assembly.value.manifests, options);
   const warnings = countRepeats([
     ...builder.findRendered(manifests).flatMap(describeGenerated),
-    ...content.lints,
-    ...assembly.value.lints,
-    ...graph.lints,
+    ...content.warnings,
+    ...assembly.value.warnings,
+    ...graph.warnings,
   ]);
   const unknownKinds = kindsOf(samples).filter((kind) => scopeOf(kind) === undefined);
   const desired = { revision: commit, manifests, graph: maskGraph(graph, mask), skipped };
   return {
     ok: true,
-    value: { ...mask.maskMessages({ lints: warnings, leftOut }), unknownKinds, desired },
+    value: { ...mask.maskMessages({ warnings, leftOut }), unknownKinds, desired },
   };
 }
 

@@ -17,9 +17,9 @@ import { StackCheckout } from "./stack-checkout.ts";
 const NO_MANIFESTS: OtherStack["manifests"] = [];
 const NONE: ReadonlyMap<ObjectKey, never> = new Map<ObjectKey, never>();
 
-type LiveState = Pick<OtherStack, "readings" | "referring" | "waiting">;
+type LiveState = Pick<OtherStack, "rollouts" | "referring" | "waiting">;
 
-const NOT_OBSERVED: LiveState = { readings: NONE, referring: undefined, waiting: NONE };
+const NOT_OBSERVED: LiveState = { rollouts: NONE, referring: undefined, waiting: NONE };
 
 /** How long another stack's tip is reused while neither stack moves to another commit. */
 const TIP_MS = 60_000;
@@ -70,7 +70,7 @@ export class OtherStacks {
     if (!this.#hasReadSecrets && this.#setup.isUnmerged !== true) {
       this.#hasReadSecrets = true;
       const unread = this.#setup.otherStacks.filter(
-        ({ name }) => this.#registry.get(name)?.cache.readings === undefined,
+        ({ name }) => this.#registry.get(name)?.cache.rollouts === undefined,
       );
       await Promise.all(unread.map(async (each) => this.#refresh(each)));
     }
@@ -152,7 +152,7 @@ export class OtherStacks {
       !hasGuessedKeys(checkout, orphans);
     // Of a hidden stack only the keys are used, so that an object which moves there is not pruned.
     const isVisible = maySee(this.#setup.config, config);
-    const { readings, referring, waiting } =
+    const { rollouts, referring, waiting } =
       local === undefined || !isVisible ? NOT_OBSERVED : this.#describeLive(name, local);
     return {
       name,
@@ -161,7 +161,7 @@ export class OtherStacks {
       associations: config.associations,
       manifests: isVisible && checkout !== undefined ? checkout.desired.manifests : NO_MANIFESTS,
       keys: isKnown ? this.#registry.memos.call(keysOf, checkout.desired.manifests) : undefined,
-      readings,
+      rollouts,
       referring,
       waiting,
     };
@@ -170,7 +170,7 @@ export class OtherStacks {
   #describeLive(name: string, { cache, elector, state }: RegisteredStack): LiveState {
     return {
       // A stack that another process leads is not waited for.
-      readings: cache.readings ?? (elector.isLeader ? undefined : NONE),
+      rollouts: cache.rollouts ?? (elector.isLeader ? undefined : NONE),
       referring: cache.referring,
       // A suspended stack prunes nothing. Otherwise its leader, in any process, comes to the same plan.
       waiting: state.allowsWrites ? (this.#registry.waitsOf(name)?.orphans ?? NONE) : NONE,

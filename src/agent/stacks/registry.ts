@@ -20,7 +20,7 @@ export interface RegisteredStack {
     SourceTracker,
     "tip" | "active" | "fetch" | "fetches" | "activate" | "inputs"
   >;
-  readonly cache: Pick<ClusterCache, "readings" | "referring" | "version" | "watches">;
+  readonly cache: Pick<ClusterCache, "rollouts" | "referring" | "version" | "watches">;
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
   readonly requests: Pick<SlowRequests, "hasEnded">;
   readonly state: Pick<StateStore, "allowsWrites">;
@@ -127,7 +127,7 @@ export class StackRegistry {
     const stack = this.#stacks.get(name);
     const deadlineMs = clock.now() + FIRST_OBSERVATION_WAIT_MS;
     while (clock.now() < deadlineMs && !this.#waits.has(name)) {
-      if (stack === undefined || stack.cache.readings !== undefined) return;
+      if (stack === undefined || stack.cache.rollouts !== undefined) return;
       if (!stack.elector.isLeader && stack.isIdle) return;
       await pause(clock, POLL_MS);
     }

@@ -34,7 +34,7 @@ export function parseArguments(argv: readonly string[], version: string): Parsed
     );
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
-    return handleCommanderExit(error, { heard: captured, program, argv });
+    return handleCommanderExit(error, { captured, program, argv });
   }
   const { command } = captured;
   if (command === undefined) return noCommand(program, argv);
@@ -52,14 +52,14 @@ function completionOf(shell: string, program: Program): Parsed<Command> {
 }
 
 interface ParseState {
-  readonly heard: Captured;
+  readonly captured: Captured;
   readonly program: Program;
   readonly argv: readonly string[];
 }
 
 /** Commander ends a parse by throwing, also after it printed the help or the version. */
 function handleCommanderExit(error: CommanderError, state: ParseState): Parsed<Command> {
-  const { text } = state.heard;
+  const { text } = state.captured;
   switch (error.code) {
     case "commander.version":
       return { ok: true, value: { name: "version", text } };
@@ -98,12 +98,12 @@ function noCommand(program: Program, argv: readonly string[]): Parsed<Command> {
 }
 
 function missingArgument(name: string, state: ParseState): Parsed<never> {
-  const command = state.heard.command?.name() ?? state.program.name();
+  const command = state.captured.command?.name() ?? state.program.name();
   return argumentError(`${command} is missing the argument <${name}>`, `${command} <${name}>`);
 }
 
 function excessArguments(state: ParseState): Parsed<never> {
-  const chosen = state.heard.command ?? state.program;
+  const chosen = state.captured.command ?? state.program;
   const count = chosen.registeredArguments.length === 0 ? "no arguments" : "one argument";
   const what = `${chosen.name()} takes ${count}`;
   return argumentError(what, `the arguments listed by "${helpCommand(state)}"`);
@@ -116,7 +116,7 @@ function unknownCommand(name: string, program: Program): Parsed<never> {
 
 function unknownOption(typed: string, state: ParseState): Parsed<never> {
   const [flag = ""] = typed.split("=");
-  const commands = [state.program, state.heard.command].filter((each) => each !== undefined);
+  const commands = [state.program, state.captured.command].filter((each) => each !== undefined);
   const known = commands
     .flatMap(({ options }) => options.filter(({ hidden }) => !hidden))
     .flatMap(({ long }) => long ?? [])
@@ -135,7 +135,7 @@ function commandList(program: Program): string {
 }
 
 function helpCommand(state: ParseState): string {
-  const chosen = state.heard.command;
+  const chosen = state.captured.command;
   return ["lockstep", ...(chosen === undefined ? [] : [chosen.name()]), "--help"].join(" ");
 }
 

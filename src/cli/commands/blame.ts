@@ -54,12 +54,12 @@ export async function showBlame(
         managed,
       );
     case "unreadable": {
-      const refusal = { id: result.id, code: "unreadable", message: result.reason };
-      return showApiError(command, refusal, context);
+      const error = { id: result.id, code: "unreadable", message: result.reason };
+      return showApiError(command, error, context);
     }
     case "unknown":
       // If Git cannot be read, report that rather than "not found".
-      if (result.refusal !== undefined) return showApiError(command, result.refusal, context);
+      if (result.error !== undefined) return showApiError(command, result.error, context);
       if (result.problems.length > 0)
         return showValidationErrors(command, result.problems, context);
       return reject("not found in the cluster or in Git", `${managed}, as shown by lockstep graph`);

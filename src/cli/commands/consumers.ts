@@ -27,9 +27,9 @@ export async function showConsumers(
   const id = parsed.value;
   const results = await withStacks(loaded, context, async ({ stack }) => findConsumers(stack, id));
   const unknown = results.find((each) => each.kind === "unknown");
-  if (unknown?.refusal !== undefined) return showApiError(command, unknown.refusal, context);
+  if (unknown?.error !== undefined) return showApiError(command, unknown.error, context);
   if (unknown !== undefined) return showValidationErrors(command, unknown.problems, context);
-  const stacks = results.flatMap((each) => (each.kind === "known" ? [each.answer] : []));
+  const stacks = results.flatMap((each) => (each.kind === "known" ? [each.consumers] : []));
   showDocument(command, { stacks }, context, renderConsumers);
   return EXIT_CODES.inSync;
 }

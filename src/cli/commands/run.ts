@@ -58,7 +58,7 @@ async function runUntilReload(
     }
     lastRejection = "";
     if (isDeepStrictEqual(reloaded.loaded, next ?? loaded)) return true;
-    for (const warning of reloaded.lints) context.log.warn(warning);
+    for (const warning of reloaded.warnings) context.log.warn(warning);
     context.log.info("the configuration changed; reloading");
     next = reloaded.loaded;
     ended.abort();
@@ -84,7 +84,7 @@ const CONFIG_REJECTED = "the changed configuration was rejected, the previous on
 
 interface ReloadedConfig {
   readonly loaded: LoadedConfig;
-  readonly lints: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 /**
@@ -102,7 +102,7 @@ async function rereadConfig(
   }
   try {
     const read = await loadConfig(options, { readConfig, log: { ...log, warn } });
-    if (read.ok) return { loaded: read.value, lints: warnings };
+    if (read.ok) return { loaded: read.value, warnings };
     return read.problems.map(describeValidationError).join("; ");
   } catch (error) {
     return error instanceof Error ? error.message : String(error);

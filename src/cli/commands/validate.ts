@@ -38,9 +38,9 @@ export async function validateManifests(
   const checked = await checkOutAll([...local.keys()], config, context, local);
   const remarks = checked.flatMap((each, index) => {
     if (!each.ok) return [];
-    const { lints, desired } = each.value;
+    const { warnings: stackWarnings, desired } = each.value;
     return [
-      ...lints,
+      ...stackWarnings,
       ...warnOfAutoscaledReplicas(desired.manifests, stacks[index]?.ownership.autoscalers),
     ];
   });

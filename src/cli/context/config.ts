@@ -36,7 +36,7 @@ export async function loadConfig(
   }
   const parsed = parseConfig(read.value ?? DEFAULT_CONFIG_TEXT, options.config);
   if (!parsed.ok) return parsed;
-  const { lints: warnings } = parsed.value;
+  const { warnings } = parsed.value;
   if (
     read.value !== undefined &&
     parsed.value.config.cluster.connect === "embedded" &&

@@ -71,10 +71,10 @@ export function logRejection(log: LogPort, { previous, next }: StatusChange): vo
 
 function logFindings(log: LogPort, { previous, next }: StatusChange): void {
   const stack = next.name;
-  for (const refusal of findNew(next.refusals, previous?.refusals, describeApiError)) {
+  for (const error of findNew(next.refusals, previous?.refusals, describeApiError)) {
     // The reconciler has already logged errors of the whole stack.
-    if (refusal.id !== "") {
-      log.error(describeApiError(refusal), { stack, object: refusal.id, code: refusal.code });
+    if (error.id !== "") {
+      log.error(describeApiError(error), { stack, object: error.id, code: error.code });
     }
   }
   for (const objects of findNew(next.cycles, previous?.cycles, String)) {

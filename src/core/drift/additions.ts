@@ -222,11 +222,11 @@ function subsetAt(paths: FieldSet, path: FieldPath): FieldSet {
  */
 function movablePart(analysis: DriftAnalysis, part: Move, path: string): readonly Move[] {
   const { entry } = part;
-  const { live, neverTouched, readings = new Map() } = analysis.input;
+  const { live, neverTouched, byVersion = new Map() } = analysis.input;
   const isNotOptedIn = !neverTouched.revert.some((pattern) => matchesPattern(pattern, path));
   if (entry.manager === "ancient-changes" && isNotOptedIn) return [];
   const apiVersion = analysis.own?.apiVersion ?? textAt(live, "apiVersion") ?? entry.apiVersion;
-  const paths = rebasePaths(entry, part.paths, { apiVersion, readings });
+  const paths = rebasePaths(entry, part.paths, { apiVersion, byVersion });
   return isEmptySet(paths) ? [] : [{ entry, paths }];
 }
 

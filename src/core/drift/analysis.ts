@@ -30,7 +30,7 @@ export interface DriftInput {
   readonly rules: OwnershipRules;
   readonly neverTouched: NeverTouchedOptions;
   /** Unmanaged paths, which are neither reported as drift nor transferred. */
-  readonly released: readonly UnmanagedPath[];
+  readonly unmanaged: readonly UnmanagedPath[];
   /**
    * The current desired object including its unmanaged paths. Ignored paths are compared with it.
    */
@@ -43,7 +43,7 @@ export interface DriftInput {
    * `live` at each API version that its entries use. Without it, no path is transferred between
    * versions.
    */
-  readonly readings?: ObjectByVersion;
+  readonly byVersion?: ObjectByVersion;
   /** The result of a dry-run apply onto `live`, which shows exactly what an apply would change. */
   readonly applied?: JsonObject | undefined;
   /** The writers of members inside atomic values, as seen by the watch. */
@@ -106,7 +106,7 @@ export function isExemptPath(analysis: DriftAnalysis, path: string): boolean {
 }
 
 export function isUnmanaged(analysis: DriftAnalysis, path: string): boolean {
-  return findUnmanaged(analysis.input.released, path) !== undefined;
+  return findUnmanaged(analysis.input.unmanaged, path) !== undefined;
 }
 
 /** The entries of other managers that own the path. */

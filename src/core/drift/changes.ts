@@ -122,9 +122,9 @@ function orderOf(list: Json | undefined, shape: MergeShape | undefined): readonl
   return [...(itemsByKey(list, shape)?.keys() ?? [])];
 }
 
-function asChange(difference: Difference, intent: JsonObject): Change {
+function asChange(difference: Difference, desiredObject: JsonObject): Change {
   const { path, before, after } = difference;
-  const wanted = valueIn(intent, path);
+  const wanted = valueIn(desiredObject, path);
   const desired = wanted === undefined ? after : wanted;
   return { path, class: classOf(before, after), live: before, desired };
 }

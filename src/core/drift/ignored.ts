@@ -20,7 +20,7 @@ const DIFFERENCES_MAX = 100;
  * and `1` differ.
  */
 export function findIgnoredDrift(analysis: DriftAnalysis): readonly Drift[] {
-  if (!analysis.input.released.some(({ by }) => by === "ignore")) return [];
+  if (!analysis.input.unmanaged.some(({ by }) => by === "ignore")) return [];
   return [...findIgnoredChanges(analysis), ...findIgnoredAdditions(analysis)].slice(
     0,
     DIFFERENCES_MAX,
@@ -29,10 +29,10 @@ export function findIgnoredDrift(analysis: DriftAnalysis): readonly Drift[] {
 
 /** Ignored paths that Git sets, where the cluster has another value or none. */
 function findIgnoredChanges(analysis: DriftAnalysis): readonly Drift[] {
-  const { created, live, released } = analysis.input;
+  const { created, live, unmanaged } = analysis.input;
   if (created === undefined) return [];
   const shape = shapeOf(analysis.entries.map((entry) => entry.fields));
-  const { places } = replaceUnmanaged(created, { released, shape, choose: () => undefined });
+  const { places } = replaceUnmanaged(created, { unmanaged, shape, choose: () => undefined });
   return places
     .filter(({ by }) => by.by === "ignore")
     .flatMap(({ path, value, by: { holder: rule } }): readonly Drift[] => {
@@ -76,14 +76,14 @@ function describeDifferences(
 
 /** Ignored paths that another manager sets and Git does not. */
 function findIgnoredAdditions(analysis: DriftAnalysis): readonly Drift[] {
-  const { created = {}, live, released } = analysis.input;
+  const { created = {}, live, unmanaged: unmanagedPaths } = analysis.input;
   const places = new Map(
     analysis.entries
       .filter((entry) => ["other", "legacy"].includes(managerRoleOf(entry, analysis.input.rules)))
       .flatMap((entry) => leavesOf(entry.fields))
       .flatMap((path) => {
         const text = formatPath(path);
-        const unmanaged = findUnmanaged(released, text);
+        const unmanaged = findUnmanaged(unmanagedPaths, text);
         const isIgnoredAddition = unmanaged?.by === "ignore" && !setsPath(created, path);
         return isIgnoredAddition ? [[text, { path, rule: unmanaged.holder }] as const] : [];
       }),

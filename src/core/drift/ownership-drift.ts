@@ -111,7 +111,7 @@ function ownershipDriftOf(analysis: DriftAnalysis, entry: ManagerEntry): readonl
     (path) =>
       !isAllowedOwner(analysis, entry, path) &&
       !isUnmanaged(analysis, formatPath(path)) &&
-      findUnmanagedInside(analysis.input.released, formatPath(path)) === undefined,
+      findUnmanagedInside(analysis.input.unmanaged, formatPath(path)) === undefined,
   );
   return describeSharedPaths(analysis, { class: "coowned", entry, paths: foreign });
 }

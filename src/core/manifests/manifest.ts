@@ -100,7 +100,7 @@ export interface ParsedManifest {
 /** The parsed content of one file. It depends only on the file's path and text. */
 interface FileContent {
   readonly manifests: readonly ParsedManifest[];
-  readonly lints: readonly Warning[];
+  readonly warnings: readonly Warning[];
   readonly leftOut: readonly SkippedInput[];
 }
 

@@ -56,7 +56,7 @@ export function findHistoryUpdates(
     const key = objectKey(each.ref.id);
     const history = recordOrphans(recordOutcome(each, outcomes.get(key), snapshot), orphans);
     if (history.refused === undefined) return [key, history] as const;
-    if (hasWebhookChanged && history.refused.refusal.code === "webhook-failed") {
+    if (hasWebhookChanged && history.refused.error.code === "webhook-failed") {
       // The API server takes a moment to load the new configuration.
       const retry = { attempts: 0, retryAtMs: snapshot.nowMs + LAG_MS, isOutdated: true } as const;
       return [key, { ...history, refused: { ...history.refused, ...retry } }] as const;
@@ -72,7 +72,7 @@ export function findHistoryUpdates(
     ...plan.orphans.flatMap((each) => recordDelete(each, outcomes, snapshot)),
   ]);
   return new Map([
-    ...[...updated].filter(([key, history]) => !isSameHistory(snapshot.memory.get(key), history)),
+    ...[...updated].filter(([key, history]) => !isSameHistory(snapshot.history.get(key), history)),
     ...plan.forgotten.map((key) => [key, undefined] as const),
   ]);
 }
@@ -92,10 +92,10 @@ function recordDelete(
   snapshot: Snapshot,
 ): readonly (readonly [ObjectKey, ObjectHistory])[] {
   const key = objectKey(ref.id);
-  const before = snapshot.memory.get(key);
+  const before = snapshot.history.get(key);
   const outcome = outcomes.get(key);
   if (outcome?.kind === "refused") {
-    const refused = { desiredHash: DELETE_HASH, refusal: outcome.refusal };
+    const refused = { desiredHash: DELETE_HASH, error: outcome.error };
     return [[key, { ...keepAcrossDelete(before), ...backOff(ref, refused, snapshot) }]];
   }
   const isWaiting = step === undefined || outcome?.kind === "skipped";
@@ -193,7 +193,7 @@ function recordResult(
   const isRefused = outcome?.kind === "refused" && plan.step !== undefined;
   if (!isRefused) return after;
   const { desiredHash } = plan.step;
-  return { ...updated, ...backOff(plan.ref, { desiredHash, refusal: outcome.refusal }, snapshot) };
+  return { ...updated, ...backOff(plan.ref, { desiredHash, error: outcome.error }, snapshot) };
 }
 
 function recordStep(
@@ -205,7 +205,7 @@ function recordStep(
   if (outcome.kind !== "written" || outcome.object === undefined) return updated;
   // Our set of owned fields has changed, so the next pass verifies the object again.
   if (step.why === "release") return { ...updated, verified: undefined };
-  const reaction = expectReaction(snapshot.readings.get(objectKey(step.ref.id)), outcome.object);
+  const reaction = expectReaction(snapshot.rollouts.get(objectKey(step.ref.id)), outcome.object);
   return {
     ...updated,
     verified:
@@ -223,44 +223,44 @@ function recordStep(
 
 interface FailedWrite {
   readonly desiredHash: string;
-  readonly refusal: WriteError;
+  readonly error: WriteError;
 }
 
 /** A dry run that was rejected in this pass. It starts a backoff like a rejected write. */
 function findNewDryRunError(
-  { nextHistory: updated, ref, refusal, step }: ObjectPlan,
+  { nextHistory: updated, ref, error, step }: ObjectPlan,
   snapshot: Snapshot,
 ): FailedWrite | undefined {
   // For a recreate, only a rejected delete starts a backoff.
   if (step?.why === "recreate") return undefined;
   const { preflight } = updated;
-  const isFresh = preflight !== snapshot.memory.get(objectKey(ref.id))?.preflight;
+  const isFresh = preflight !== snapshot.history.get(objectKey(ref.id))?.preflight;
   if (preflight === undefined || !isFresh) return undefined;
   if (typeof preflight.outcome === "string") return undefined;
-  const isKept = refusal?.isReplacementRejected === true;
-  return { desiredHash: preflight.desiredHash, refusal: isKept ? refusal : preflight.outcome };
+  const isKept = error?.isReplacementRejected === true;
+  return { desiredHash: preflight.desiredHash, error: isKept ? error : preflight.outcome };
 }
 
 function backOff(
   { id }: ObjectRef,
-  { desiredHash, refusal }: FailedWrite,
+  { desiredHash, error }: FailedWrite,
   snapshot: Snapshot,
 ): Pick<ObjectHistory, "refused"> {
-  const before = snapshot.memory.get(objectKey(id))?.refused;
+  const before = snapshot.history.get(objectKey(id))?.refused;
   // A sync waits for attempt 0. After a webhook's first failure, that gives it a pass to repair the webhook or report a deadlock.
   const isNewOutage =
-    refusal.code === "webhook-failed" &&
-    (before?.refusal.code !== refusal.code || before.isOutdated === true);
+    error.code === "webhook-failed" &&
+    (before?.error.code !== error.code || before.isOutdated === true);
   if (isNewOutage || (before !== undefined && isOrphanGone(before, snapshot))) {
     return {
-      refused: { desiredHash, refusal, attempts: 0, retryAtMs: snapshot.nowMs + LAG_MS },
+      refused: { desiredHash, error, attempts: 0, retryAtMs: snapshot.nowMs + LAG_MS },
     };
   }
   const attempts = before?.desiredHash === desiredHash ? before.attempts + 1 : 1;
-  const { firstMs, longestMs } = BACK_OFF[refusal.retry];
+  const { firstMs, longestMs } = BACK_OFF[error.retry];
   const waitMs = Math.min(firstMs * 2 ** (attempts - 1), longestMs);
   const retryAtMs = snapshot.nowMs + waitMs;
-  return { refused: { desiredHash, refusal, attempts, retryAtMs } };
+  return { refused: { desiredHash, error, attempts, retryAtMs } };
 }
 
 /** A target was just written, which may have fixed the error, so the write is retried at once. */

@@ -66,8 +66,8 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
     queries: [...context.queries.values()],
     ...decided,
     hookState: state.hookState,
-    outside: [...context.outside.values()],
-    lints: findWarnings(context, snapshot),
+    externalTargets: [...context.externalTargets.values()],
+    warnings: findWarnings(context, snapshot),
     requeueAtMs: earliest(times),
   };
 }
@@ -127,7 +127,7 @@ function orphanWithDeadlock(plan: OrphanPlan, deadlocks: Deadlocks): OrphanPlan 
 
 function findWarnings(context: PlanContext, snapshot: Snapshot): readonly Warning[] {
   return [
-    ...warnOfUnlistedAutoscalers(snapshot.autoscalers.unlisted),
+    ...warnOfUnlistedAutoscalers(snapshot.autoscalers.listFailed),
     ...warnOfUnwatchedSources(snapshot.sources),
     ...snapshot.memos.call(firstWarnings, context.select(selectManifestWarnings)),
     ...findUnmatchedRules(context),
@@ -157,11 +157,11 @@ function selectUnmanagedPathWarnings(
   key: ObjectKey,
   { states }: PlanContext,
 ): readonly Warning[] | undefined {
-  return unlessEmpty(states.get(key)?.lints);
+  return unlessEmpty(states.get(key)?.warnings);
 }
 
 function selectStaleHistory(key: ObjectKey, { states, snapshot }: PlanContext): true | undefined {
-  return !states.has(key) && snapshot.memory.has(key) ? true : undefined;
+  return !states.has(key) && snapshot.history.has(key) ? true : undefined;
 }
 
 function unlessEmpty<Item>(items: readonly Item[] | undefined): readonly Item[] | undefined {

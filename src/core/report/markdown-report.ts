@@ -58,7 +58,7 @@ function renderParts(
 function linesOf(section: ReportSection, rowsMax: number): readonly string[] {
   return markdownTable(section, rowsMax, (more) => [
     ...(more > 0 ? [`The JSON file has ${countText(more, "more row")}.`] : []),
-    ...(section.unlisted > 0 ? [`${section.unlisted} more are not listed.`] : []),
+    ...(section.omitted > 0 ? [`${section.omitted} more are not listed.`] : []),
   ]);
 }
 
@@ -110,21 +110,21 @@ function verdictOf(report: DriftReport): string {
 interface ReportSection extends MarkdownTable {
   readonly title: string;
   /** The number of items that the JSON report omits too. */
-  readonly unlisted: number;
+  readonly omitted: number;
 }
 
 /** All sections in order, including empty ones. */
 function reportSections(report: DriftReport): readonly ReportSection[] {
   const { entries, fights, held, ignored, orphans = [], overrides = [], restarts = [] } = report;
   const { dropped, omitted = {}, skipped = [] } = report;
-  function listed(name: string, section: Omit<ReportSection, "unlisted">): ReportSection {
-    return { ...section, unlisted: omitted[name] ?? 0 };
+  function listed(name: string, section: Omit<ReportSection, "omitted">): ReportSection {
+    return { ...section, omitted: omitted[name] ?? 0 };
   }
   return [
-    { title: "Differences", ...entriesTable(entries), unlisted: dropped },
-    { title: "Cannot be adopted automatically", ...unadoptableTable(entries), unlisted: 0 },
+    { title: "Differences", ...entriesTable(entries), omitted: dropped },
+    { title: "Cannot be adopted automatically", ...unadoptableTable(entries), omitted: 0 },
     listed("held", { title: "Held objects", ...heldTable(held) }),
-    { title: "Deadlocks", rows: deadlockLines(held), unlisted: 0 },
+    { title: "Deadlocks", rows: deadlockLines(held), omitted: 0 },
     listed("skipped", { title: "Skipped objects", ...skippedTable(skipped) }),
     listed("overrides", {
       title: "Allowed with an unknown version",

@@ -55,7 +55,7 @@ export interface EdgeEndpoint {
    */
   readonly isDowngradeHeld?: boolean | undefined;
   /** The error message, if its write or its component was rejected. */
-  readonly refusal: string | undefined;
+  readonly error: string | undefined;
   /** The rejection comes from validating Git's manifests, not from the API server. */
   readonly isRejectedInGit?: boolean | undefined;
   /** The stall message, if it missed its progress deadline or failed permanently. */

@@ -51,5 +51,5 @@ export interface RolloutStatus {
   /** When the read began, in epoch milliseconds. For the cache, the time of its newest event. */
   readonly readAtMs: number;
   /** `fresh` means read from the server for this decision. Only a fresh status can open a gate. */
-  readonly source: "cache" | "fresh";
+  readonly freshness: "cache" | "fresh";
 }

@@ -23,7 +23,7 @@ interface HubOptions {
   readonly watch: (onChange: () => void) => () => void;
   /** Epoch milliseconds. */
   readonly now: () => number;
-  readonly pace: Partial<HubTiming>;
+  readonly timing: Partial<HubTiming>;
 }
 
 /** Sends frames to all open pages as server-sent events, and owns their connections. */
@@ -40,7 +40,7 @@ export class EventHub {
   /** How long the last frame took, in milliseconds. */
   #costMs = 0;
 
-  constructor({ series, watch, now, pace }: HubOptions) {
+  constructor({ series, watch, now, timing: pace }: HubOptions) {
     this.#series = series;
     this.#now = now;
     this.#timing = { ...TIMING, ...pace };

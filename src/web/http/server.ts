@@ -21,11 +21,14 @@ export interface Request {
 
 export interface ServerOptions extends Pick<ListenerOptions, "listen" | "key"> {
   /** Answers a GET or HEAD request. */
-  readonly answer: (request: Request) => HttpResponse | StreamingResponse | Promise<HttpResponse>;
+  readonly handle: (request: Request) => HttpResponse | StreamingResponse | Promise<HttpResponse>;
 }
 
 /** Listens for GET and HEAD requests. Throws `ListenError`. */
-export async function startServer({ answer, ...at }: ServerOptions): Promise<RunningServer> {
+export async function startServer({
+  handle: answer,
+  ...at
+}: ServerOptions): Promise<RunningServer> {
   return startListener({
     ...at,
     respond: async (request, response) => respond(request, response, answer),
@@ -35,7 +38,7 @@ export async function startServer({ answer, ...at }: ServerOptions): Promise<Run
 async function respond(
   request: IncomingMessage,
   response: ServerResponse,
-  answer: ServerOptions["answer"],
+  answer: ServerOptions["handle"],
 ): Promise<void> {
   const isRead = request.method === "GET" || request.method === "HEAD";
   const result = isRead

@@ -19,7 +19,9 @@ describe("live updates of the page", () => {
   });
 
   async function see(document: PageDocument): Promise<OpenPage> {
-    const seen = await openPage(browser, document, { pace: { coalesceMs: 20, heartbeatMs: 200 } });
+    const seen = await openPage(browser, document, {
+      timing: { coalesceMs: 20, heartbeatMs: 200 },
+    });
     return seen;
   }
 

@@ -27,7 +27,7 @@ async function serve(pace: Partial<HubTiming> = {}): Promise<Served> {
       view: fake.view,
       assets: new Map(),
       now: () => NOW_MS,
-      pace: { coalesceMs: 10, heartbeatMs: 60_000, ...pace },
+      timing: { coalesceMs: 10, heartbeatMs: 60_000, ...pace },
     },
   );
   closing.push(async () => server.close());

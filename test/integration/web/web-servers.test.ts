@@ -215,8 +215,8 @@ describe("closing", () => {
   });
 });
 
-async function startAndKeep(answer: ServerOptions["answer"]): Promise<RunningServer> {
-  const server = await startServer({ listen: LOOPBACK, key: "agent.page", answer });
+async function startAndKeep(answer: ServerOptions["handle"]): Promise<RunningServer> {
+  const server = await startServer({ listen: LOOPBACK, key: "agent.page", handle: answer });
   open.push(server);
   return server;
 }

@@ -47,7 +47,7 @@ export class CheckedPlanner {
    */
   #findUnasked(text: string, { queries }: Plan): Manifest | undefined {
     const [key, commit] = text.split("\n");
-    if (queries.some(({ ask, ref }) => ask === "manifest-at" && objectKey(ref.id) === key)) {
+    if (queries.some(({ type: ask, ref }) => ask === "manifest-at" && objectKey(ref.id) === key)) {
       return undefined;
     }
     return this.#source.commits

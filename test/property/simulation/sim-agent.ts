@@ -70,7 +70,7 @@ class SimSource extends FakeSource {
   checkOut(revision: string): CheckOut {
     const desired = this.commits.find((each) => each.revision === revision)?.desired;
     if (desired === undefined) throw new SourceError("lost-commit", `${revision} is lost`);
-    return { ok: true, value: { desired, lints: [], leftOut: [], unknownKinds: [] } };
+    return { ok: true, value: { desired, warnings: [], leftOut: [], unknownKinds: [] } };
   }
 }
 
@@ -120,7 +120,7 @@ function portsOf(
     cluster: port,
     source,
     ledger: new FakeReportBranch(),
-    external: { ask: async () => ({ kind: "unpolled" }) },
+    external: { query: async () => ({ kind: "unpolled" }) },
     clock,
     log: { debug: nothing, info: nothing, warn: nothing, error: nothing },
     metrics: {

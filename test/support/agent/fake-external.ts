@@ -8,10 +8,10 @@ export class FakeExternal implements ExternalPort {
   readonly asked: string[] = [];
   answer: (query: ExternalQuery) => ExternalResult | Promise<ExternalResult> = () => ({
     kind: "unreachable",
-    fault: "not-connected",
+    error: "not-connected",
   });
 
-  async ask(query: ExternalQuery): Promise<ExternalResult> {
+  async query(query: ExternalQuery): Promise<ExternalResult> {
     this.asked.push(textAt(query.secret, "metadata", "name") ?? "");
     return await this.answer(query);
   }

@@ -28,7 +28,7 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
   readonly labels: string[] = [];
   /** What the branch holds. */
   offer: (ProposalChange & ProposalTip) | undefined;
-  refusal: ForgeError | undefined;
+  error: ForgeError | undefined;
   /** Called before each request. */
   onRequest: (name: string) => void | Promise<void> = () => undefined;
   readonly #source: FakeSource;
@@ -125,7 +125,7 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
   async #ask(name: string): Promise<void> {
     this.reads += 1;
     await this.onRequest(name);
-    if (this.refusal !== undefined) throw this.refusal;
+    if (this.error !== undefined) throw this.error;
   }
 }
 

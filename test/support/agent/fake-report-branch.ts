@@ -11,21 +11,21 @@ export class FakeReportBranch implements ReportBranchPort {
   readonly commits: string[] = [];
   readonly requests: string[] = [];
   /** While set, every request fails with this error. */
-  refusal: SourceError | undefined;
+  error: SourceError | undefined;
   /** A commit waits for this before it is done. */
   gate: Promise<void> = Promise.resolve();
 
   async readFiles(paths: readonly string[]): Promise<ReadonlyMap<string, string>> {
     this.requests.push("read");
     await Promise.resolve();
-    if (this.refusal !== undefined) throw this.refusal;
+    if (this.error !== undefined) throw this.error;
     return new Map([...this.files].filter(([path]) => paths.includes(path)));
   }
 
   async commit({ files, message }: ReportBranchChange): Promise<string | undefined> {
     this.requests.push("commit");
     await this.gate;
-    if (this.refusal !== undefined) throw this.refusal;
+    if (this.error !== undefined) throw this.error;
     if ([...files].every(([path, text]) => this.files.get(path) === text)) return undefined;
     for (const [path, text] of files) this.files.set(path, text);
     this.commits.push(message.split("\n")[0] ?? "");

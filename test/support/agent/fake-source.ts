@@ -17,7 +17,7 @@ export type FakeEntry =
 export class FakeSource implements SourcePort {
   tip = "";
   /** While set, every request fails with this error. */
-  refusal: SourceError | undefined;
+  error: SourceError | undefined;
   /** The relation reported for any two commits. */
   relation: CommitRelation = "unknown";
   readonly requests: string[] = [];
@@ -102,7 +102,7 @@ export class FakeSource implements SourcePort {
   async #ask(line: string): Promise<void> {
     this.requests.push(line);
     await this.onRequest(line);
-    if (this.refusal !== undefined) throw this.refusal;
+    if (this.error !== undefined) throw this.error;
   }
 }
 

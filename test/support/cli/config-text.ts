@@ -19,7 +19,7 @@ export function readConfig(text: string): ReturnType<typeof parseConfig> {
 export function briefConfig(text: string): readonly string[] {
   const parsed = readConfig(text);
   if (parsed.ok) {
-    return ["ok", ...parsed.value.lints.map((lint) => `${place(lint.where)} ${lint.what}`)];
+    return ["ok", ...parsed.value.warnings.map((lint) => `${place(lint.where)} ${lint.what}`)];
   }
   return parsed.problems.map(
     ({ where, what, expected }) => `${place(where)} ${what} -> ${expected}`,

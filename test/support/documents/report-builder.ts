@@ -34,6 +34,6 @@ export function graphOf(...ids: readonly string[]): Graph {
     unversioned: new Set(),
     cycles: [],
     refused: new Map(),
-    lints: [],
+    warnings: [],
   };
 }

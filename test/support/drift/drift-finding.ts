@@ -16,7 +16,7 @@ export function findGivenDrift(given: GivenDrift): DriftFinding {
     id: { group: "", kind: "ConfigMap", namespace: "shop", name: "c" },
     rules: ownershipRules(),
     neverTouched: { revert: [], labels: [] },
-    released: [],
+    unmanaged: [],
     ...given,
   });
 }

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { type ForgeSurroundings, openForge } from "../../../src/adapters/forge/connection.ts";
+import { type ForgeConnectionOptions, openForge } from "../../../src/adapters/forge/connection.ts";
 import type { PullRequestConfig } from "../../../src/core/config/agent-config.ts";
 import { isJsonList, type Json, textAt } from "../../../src/core/model/object/json.ts";
 import type { ForgePort } from "../../../src/ports/forge-port.ts";
@@ -18,7 +18,7 @@ import { GITLAB } from "./mock-gitlab.ts";
 /** Overrides for opening a forge. */
 interface ForgeOptions {
   readonly config?: Partial<PullRequestConfig>;
-  readonly surroundings?: Partial<ForgeSurroundings>;
+  readonly surroundings?: Partial<ForgeConnectionOptions>;
 }
 
 /** A real or mock forge, with the actions of its users. */

@@ -32,7 +32,7 @@ export async function queryServer(
     findServer: async () => "https://192.0.2.80:6443",
     ...options,
   });
-  return external.ask({
+  return external.query({
     kind,
     secret: secretOf({
       url: `https://${host}:${server.port}`,
@@ -82,5 +82,5 @@ export function named(...addresses: readonly string[]): RequestOptions {
 }
 
 function faultOf(answer: ExternalResult): string {
-  return answer.kind === "unreachable" ? answer.fault : answer.kind;
+  return answer.kind === "unreachable" ? answer.error : answer.kind;
 }

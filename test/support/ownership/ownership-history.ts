@@ -19,7 +19,7 @@ export interface Write {
 export function runWrites(
   resource: TrackedResource,
   writes: readonly Write[],
-): { readonly object: JsonObject; readonly refusal: StatusError | undefined } {
+): { readonly object: JsonObject; readonly error: StatusError | undefined } {
   let live: JsonObject | undefined;
   let refusal: StatusError | undefined;
   for (const [index, write] of writes.entries()) {
@@ -31,7 +31,7 @@ export function runWrites(
       refusal = error;
     }
   }
-  return { object: live ?? {}, refusal };
+  return { object: live ?? {}, error: refusal };
 }
 
 interface WriteContext {

@@ -33,11 +33,11 @@ export interface QueryResults {
   /** The object at another API version. */
   readonly atVersion?: Observation;
   /** The result of querying the other stacks. */
-  readonly siblings?: Snapshot["siblings"];
+  readonly otherStacks?: Snapshot["otherStacks"];
   /** The result of listing the whole cluster for an object's dependents. */
   readonly dependents?: FoundDependents;
   /** The result from a target outside the cluster, with the version of the Secret that was used. */
-  readonly external?: Omit<ExternalStatus, "source">;
+  readonly external?: Omit<ExternalStatus, "freshness">;
 }
 
 export interface Decided {
@@ -71,12 +71,12 @@ export function decide(
 function answer(snapshot: Snapshot, query: Query, answers: QueryResults): Snapshot {
   if ("key" in query) return answerKeyed(snapshot, query, answers);
   const key = objectKey(query.ref.id);
-  switch (query.ask) {
+  switch (query.type) {
     case "object":
       return answerObject(snapshot, query, answers);
     case "dependents":
       return answerDependents(snapshot, key, answers);
-    case "siblings":
+    case "other-stacks":
       return answerSiblings(snapshot, query, answers);
     case "rollout":
       return answerRollout(snapshot, query, answers);
@@ -93,21 +93,21 @@ function answer(snapshot: Snapshot, query: Query, answers: QueryResults): Snapsh
 
 function answerKeyed(
   snapshot: Snapshot,
-  query: Extract<Query, { readonly ask: "dry-run" | "probe" | "at-version" | "pods" }>,
+  query: Extract<Query, { readonly type: "dry-run" | "probe" | "at-version" | "pods" }>,
   answers: QueryResults,
 ): Snapshot {
-  if (query.ask === "pods") {
+  if (query.type === "pods") {
     return { ...snapshot, pods: new Map(snapshot.pods).set(query.key, answers.pods ?? []) };
   }
-  if (query.ask === "at-version") return answerVersion(snapshot, query.key, answers);
-  if (query.ask === "probe") return answerProbe(snapshot, query, answers);
+  if (query.type === "at-version") return answerVersion(snapshot, query.key, answers);
+  if (query.type === "probe") return answerProbe(snapshot, query, answers);
   const given = dryRun(snapshot, query, answers);
   return { ...snapshot, dryRuns: new Map([...snapshot.dryRuns, [query.key, given]]) };
 }
 
 function answerProbe(
   snapshot: Snapshot,
-  { key, body }: Extract<Query, { readonly ask: "probe" }>,
+  { key, body }: Extract<Query, { readonly type: "probe" }>,
   { probe }: QueryResults,
 ): Snapshot {
   const given = probe ?? { kind: "clean", object: body };
@@ -138,7 +138,7 @@ function answerExternal(
   key: string,
   { external = UNPOLLED }: QueryResults,
 ): Snapshot {
-  const given = { ...external, source: "fresh" } as const;
+  const given = { ...external, freshness: "fresh" } as const;
   return { ...snapshot, external: new Map([...snapshot.external, [key, given]]) };
 }
 
@@ -147,16 +147,16 @@ function answerDependents(
   key: ObjectKey,
   { dependents }: QueryResults,
 ): Snapshot {
-  const found = dependents ?? { objects: [], unseen: [] };
+  const found = dependents ?? { objects: [], listFailed: [] };
   return { ...snapshot, dependents: new Map([...snapshot.dependents, [key, found]]) };
 }
 
 function answerSiblings(snapshot: Snapshot, query: Query, answers: QueryResults): Snapshot {
-  const heard = { atMs: snapshot.nowMs, isFromThisPass: true };
+  const stackChecks = { atMs: snapshot.nowMs, isFromThisPass: true };
   return {
     ...snapshot,
-    heard: new Map([...snapshot.heard, [objectKey(query.ref.id), heard]]),
-    siblings: answers.siblings ?? snapshot.siblings,
+    stackChecks: new Map([...snapshot.stackChecks, [objectKey(query.ref.id), stackChecks]]),
+    otherStacks: answers.otherStacks ?? snapshot.otherStacks,
   };
 }
 
@@ -181,24 +181,24 @@ function answerRollout(snapshot: Snapshot, query: Query, answers: QueryResults):
   return {
     ...snapshot,
     observations: new Map([...snapshot.observations, [key, { kind: "present", object: found }]]),
-    readings: new Map([...snapshot.readings, [key, readingOf(found, "fresh")]]),
+    rollouts: new Map([...snapshot.rollouts, [key, readingOf(found, "fresh")]]),
     freshlyRead: new Set([...snapshot.freshlyRead, key]),
   };
 }
 
-const UNPOLLED = { answer: { kind: "unpolled" }, secretVersion: "" } as const;
+const UNPOLLED = { result: { kind: "unpolled" }, secretVersion: "" } as const;
 
 const ABSENT = { kind: "absent" } as const;
 
 function dryRun(
   snapshot: Snapshot,
-  query: Extract<Query, { readonly ask: "dry-run" }>,
+  query: Extract<Query, { readonly type: "dry-run" }>,
   answers: QueryResults,
 ): DryRunResult {
   const code = answers.refuse?.[briefQuery(query)];
   if (code !== undefined) {
     const refusal = { code, message: `${code} by the test`, retry: "after-change" } as const;
-    return { kind: "refused", refusal };
+    return { kind: "refused", error: refusal };
   }
   const observation = snapshot.observations.get(objectKey(query.ref.id));
   const live = observation?.kind === "present" ? observation.object : undefined;

@@ -35,7 +35,7 @@ export function learnOutcomes(
   outcomes: ReadonlyMap<ObjectKey, StepResult & { readonly object?: JsonObject }>,
   snapshot: Snapshot,
 ): ReadonlyMap<ObjectKey, ObjectHistory> {
-  const memory = new Map(snapshot.memory);
+  const memory = new Map(snapshot.history);
   for (const [key, learned] of findHistoryUpdates(plan, outcomes, snapshot)) {
     if (learned === undefined) memory.delete(key);
     else memory.set(key, learned);

@@ -18,9 +18,9 @@ export function planLines(plan: Plan): readonly string[] {
  */
 export function briefQuery(query: Query): string {
   const id = short(objectKey(query.ref.id));
-  const isPreflight = query.ask === "dry-run" && query.key.startsWith("preflight");
-  const commit = query.ask === "manifest-at" ? ` ${query.commit.slice(0, 7)}` : "";
-  return `ask ${isPreflight ? "preflight" : query.ask} ${id}${commit}`;
+  const isPreflight = query.type === "dry-run" && query.key.startsWith("preflight");
+  const commit = query.type === "manifest-at" ? ` ${query.commit.slice(0, 7)}` : "";
+  return `ask ${isPreflight ? "preflight" : query.type} ${id}${commit}`;
 }
 
 /**
@@ -32,7 +32,7 @@ function briefObject(plan: ObjectPlan): string {
     ...plan.blockers.map(
       ({ to, reason, have, want }) => `${short(objectKey(to))} ${reason} ${have}<${want}`,
     ),
-    ...(plan.refusal === undefined ? [] : [`refused ${plan.refusal.code}`]),
+    ...(plan.error === undefined ? [] : [`refused ${plan.error.code}`]),
     ...plan.conditions
       .map(({ type }) => type)
       .filter((type) => type !== "Drifted" && type !== "Waiting"),

@@ -95,7 +95,11 @@ export class RandomStack {
         { kind: "absent" } as const,
       ]),
     );
-    const { observations, readings, members } = snapshotOf({ git: [], live: this.live, seen });
+    const {
+      observations,
+      rollouts: readings,
+      members,
+    } = snapshotOf({ git: [], live: this.live, seen });
     const lists = new Map([
       ["Secret/shop", ""],
       ["ConfigMap/shop", ""],
@@ -108,14 +112,14 @@ export class RandomStack {
       read: new Map(),
       leftOut: 0,
     };
-    return { ...this.#snapshot, observations, readings, members, sources };
+    return { ...this.#snapshot, observations, rollouts: readings, members, sources };
   }
 
   execute(plan: Plan, snapshot: Snapshot): ReadonlyMap<ObjectKey, Outcome> {
     const steps = [...plan.objects, ...plan.orphans].flatMap(({ step }) => step ?? []);
     const outcomes = new Map(steps.map((step) => [objectKey(step.ref.id), this.#write(step)]));
     const hooks = { state: plan.hookState ?? snapshot.hooks?.state ?? "", retry: undefined };
-    this.#set({ memory: learnOutcomes(plan, outcomes, snapshot), hooks });
+    this.#set({ history: learnOutcomes(plan, outcomes, snapshot), hooks });
     return outcomes;
   }
 
@@ -180,9 +184,9 @@ export class RandomStack {
     dice.pick<() => unknown>([
       () =>
         this.#set({
-          autoscalers: { live: dice.chance(0.5) ? [AUTOSCALER] : [], unlisted: new Map() },
+          autoscalers: { live: dice.chance(0.5) ? [AUTOSCALER] : [], listFailed: new Map() },
         }),
-      () => this.#set({ siblings: [billing({ keys, readings: this.#siblingReadings })] }),
+      () => this.#set({ otherStacks: [billing({ keys, rollouts: this.#siblingReadings })] }),
       () =>
         this.#siblingReadings.delete(keyOf(user)) ||
         this.#siblingReadings.set(keyOf(user), readingOf(user, "cache")),
@@ -214,7 +218,7 @@ export class RandomStack {
       return this.#dice.pick<Outcome>([
         { kind: "skipped" },
         { kind: "conflict" },
-        { kind: "refused", refusal: REFUSAL },
+        { kind: "refused", error: REFUSAL },
       ]);
     }
     if (!("why" in step) || step.why === "recreate") {

@@ -9,7 +9,7 @@ export function billing(of: Partial<OtherStack> = {}): OtherStack {
     keys: new Set(),
     manifests: [],
     associations: [],
-    readings: new Map(),
+    rollouts: new Map(),
     waiting: new Map(),
     ...of,
   };

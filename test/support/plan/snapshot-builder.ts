@@ -86,18 +86,18 @@ export interface WrittenSnapshot {
   /** Other observations from the cache. */
   readonly seen?: Readonly<Record<string, Observation>>;
   readonly rules?: Partial<StackRules>;
-  readonly memory?: ReadonlyMap<ObjectKey, ObjectHistory>;
+  readonly history?: ReadonlyMap<ObjectKey, ObjectHistory>;
   readonly nowMs?: number;
-  readonly unlisted?: Readonly<Record<string, string>>;
+  readonly listFailed?: Readonly<Record<string, string>>;
   readonly listForbidden?: Readonly<Record<string, string>>;
   readonly unparsed?: readonly string[];
   /** Live autoscalers, managed or not. */
   readonly autoscalers?: readonly JsonObject[];
   /** By namespace: why its autoscalers cannot be listed. */
   readonly unlistedAutoscalers?: Readonly<Record<string, string>>;
-  readonly siblings?: readonly OtherStack[];
+  readonly otherStacks?: readonly OtherStack[];
   /** When the other stacks were last checked for each object, in an earlier pass. */
-  readonly heard?: Readonly<Record<string, number>>;
+  readonly stackChecks?: Readonly<Record<string, number>>;
   readonly confirmedPrune?: string;
   readonly external?: Snapshot["external"];
   readonly isSuspended?: boolean;
@@ -123,7 +123,7 @@ export function snapshotOf(written: WrittenSnapshot): Snapshot {
     ]),
     gone: new Map((written.gone ?? []).map((object) => [keyOf(object), object] as const)),
     members: new Set(present.flatMap(([key, object]) => (isMember(object, rules) ? [key] : []))),
-    readings: new Map(
+    rollouts: new Map(
       present.map(([key, object]) => [key, readingOf(object, fresh.has(key) ? "fresh" : "cache")]),
     ),
     ...besidesOf(written),
@@ -133,7 +133,7 @@ export function snapshotOf(written: WrittenSnapshot): Snapshot {
     dryRuns: new Map(),
     probes: new Map(),
     versions: new Map(),
-    memory: written.memory ?? new Map<ObjectKey, ObjectHistory>(),
+    history: written.history ?? new Map<ObjectKey, ObjectHistory>(),
   };
 }
 
@@ -142,29 +142,29 @@ function besidesOf(
   written: WrittenSnapshot,
 ): Pick<
   Snapshot,
-  | "unlisted"
+  | "listFailed"
   | "listForbidden"
   | "unparsed"
   | "autoscalers"
-  | "siblings"
-  | "heard"
+  | "otherStacks"
+  | "stackChecks"
   | "confirmedPrune"
   | "external"
   | "isSuspended"
 > {
-  const heard = Object.entries(written.heard ?? {});
+  const stackChecks = Object.entries(written.stackChecks ?? {});
   return {
-    unlisted: new Map(Object.entries(written.unlisted ?? {})),
+    listFailed: new Map(Object.entries(written.listFailed ?? {})),
     listForbidden: new Map(Object.entries(written.listForbidden ?? {})),
-    heard: new Map(
-      heard.map(([id, atMs]) => [keyFrom(id), { atMs, isFromThisPass: false }] as const),
+    stackChecks: new Map(
+      stackChecks.map(([id, atMs]) => [keyFrom(id), { atMs, isFromThisPass: false }] as const),
     ),
     unparsed: written.unparsed ?? [],
     autoscalers: {
       live: written.autoscalers ?? [],
-      unlisted: new Map(Object.entries(written.unlistedAutoscalers ?? {})),
+      listFailed: new Map(Object.entries(written.unlistedAutoscalers ?? {})),
     },
-    siblings: written.siblings ?? [],
+    otherStacks: written.otherStacks ?? [],
     confirmedPrune: written.confirmedPrune ?? "",
     external: written.external ?? new Map(),
     isSuspended: written.isSuspended === true,
@@ -181,7 +181,7 @@ export function desiredOf(manifests: readonly Manifest[], revision = NEW): Desir
 }
 
 /** The history of some objects, by id. */
-export function memoryOf(
+export function historyOf(
   written: Readonly<Record<string, Partial<ObjectHistory>>>,
 ): ReadonlyMap<ObjectKey, ObjectHistory> {
   return new Map(
@@ -228,7 +228,7 @@ export function readingOf(object: JsonObject, source: "cache" | "fresh"): Rollou
   const { group } = idOf(object);
   const isObserved = group === "apps" || group.endsWith(".k8s.elastic.co");
   const facts = { hasStatusSubresource: isObserved, declaresObservedGeneration: isObserved };
-  return { object, pods: [], replicaSets: [], facts, readAtMs: NOW_MS, source };
+  return { object, pods: [], replicaSets: [], facts, readAtMs: NOW_MS, freshness: source };
 }
 
 function earlierOf({ git, before = [] }: WrittenSnapshot): Snapshot["earlier"] {

@@ -18,19 +18,19 @@ export function findChangedKeys(before: Snapshot, after: Snapshot): ReadonlySet<
 function keyedParts(snapshot: Snapshot): readonly ReadonlyMap<string, unknown>[] {
   const {
     observations,
-    readings,
+    rollouts: readings,
     members,
     gone,
     edits,
     freshlyRead: freshlySeen,
-    heard,
+    stackChecks,
     dependents,
   } = snapshot;
-  const { memory, dryRuns, probes, versions, earlier, sources } = snapshot;
+  const { history: memory, dryRuns, probes, versions, earlier, sources } = snapshot;
   const observed = [observations, readings, members, gone, edits, sources?.followed, memory];
   const answers = [
     freshlySeen,
-    heard,
+    stackChecks,
     dependents,
     dryRuns,
     probes,

@@ -110,7 +110,7 @@ async function judge(cluster: ClusterPort, object: JsonObject): Promise<string> 
   const ref = { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" };
   const paths = compileHealth([]).versionPaths;
   const answer = await queryCluster(
-    { ask: "rollout", ref },
+    { type: "rollout", ref },
     { cluster, clock: SYSTEM_CLOCK },
     {
       paths,
@@ -122,7 +122,7 @@ async function judge(cluster: ClusterPort, object: JsonObject): Promise<string> 
       managers: [],
     },
   );
-  const reading = answer.ask === "object" ? answer.rollout : undefined;
+  const reading = answer.type === "object" ? answer.rollout : undefined;
   return reading === undefined ? "absent" : briefVerdict(assessHealth(reading));
 }
 

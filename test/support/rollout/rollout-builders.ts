@@ -12,7 +12,15 @@ const FACTS: KindFacts = { hasStatusSubresource: true, declaresObservedGeneratio
 
 /** A rollout status for an object. */
 export function readingOf(object: JsonObject, rest: Partial<RolloutStatus> = {}): RolloutStatus {
-  return { object, pods: [], replicaSets: [], facts: FACTS, readAtMs: 0, source: "fresh", ...rest };
+  return {
+    object,
+    pods: [],
+    replicaSets: [],
+    facts: FACTS,
+    readAtMs: 0,
+    freshness: "fresh",
+    ...rest,
+  };
 }
 
 /** A live object: `Kind[.group]/[namespace/]name`, generation 2, and the given members as YAML. */
@@ -149,7 +157,7 @@ export function endpointOf(reading: RolloutStatus, rest: Partial<EdgeEndpoint> =
     memos: new Memos(),
     isRecreated: false,
     isDrifted: false,
-    refusal: undefined,
+    error: undefined,
     stall: undefined,
     ...rest,
   };

@@ -205,7 +205,7 @@ function endpointOfObject(object: ModelObject): EdgeEndpoint {
     memos: new Memos(),
     isRecreated: false,
     isDrifted: object.applied !== undefined && !isSameSpec(object.live?.spec, object.applied),
-    refusal: undefined,
+    error: undefined,
     stall: undefined,
   };
 }

@@ -35,10 +35,10 @@ export async function launchChromium(): Promise<Browser> {
 export async function openPage(
   browser: Browser,
   document: PageDocument,
-  options: BrowserContextOptions & { readonly pace?: Partial<HubTiming> } = {},
+  options: BrowserContextOptions & { readonly timing?: Partial<HubTiming> } = {},
 ): Promise<OpenPage> {
-  const { pace = { coalesceMs: 20 }, ...contextOptions } = options;
-  const served = await servePage(document, pace);
+  const { timing = { coalesceMs: 20 }, ...contextOptions } = options;
+  const served = await servePage(document, timing);
   const context = await browser.newContext({ viewport: DESKTOP, ...contextOptions });
   const page = await context.newPage();
   const complaints: string[] = [];
@@ -68,7 +68,7 @@ interface ServedPage
   port(): number;
 }
 
-async function servePage(document: PageDocument, pace: Partial<HubTiming>): Promise<ServedPage> {
+async function servePage(document: PageDocument, timing: Partial<HubTiming>): Promise<ServedPage> {
   const assets = await readPageAssets();
   let nowMs = NOW_MS;
   const { view, show } = fakeView(document);
@@ -76,7 +76,7 @@ async function servePage(document: PageDocument, pace: Partial<HubTiming>): Prom
   async function start(port: number): Promise<void> {
     server = await startPageServer(
       { host: "127.0.0.1", port },
-      { view, assets, now: () => nowMs, pace },
+      { view, assets, now: () => nowMs, timing },
     );
   }
   await start(0);

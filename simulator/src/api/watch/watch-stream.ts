@@ -20,7 +20,7 @@ interface WatchRequest extends Watched {
   readonly shape: (object: JsonObject, isFirst: boolean) => JsonObject | undefined;
   /** Watches with the same name share their serialized lines. `undefined` turns sharing off. */
   readonly form: string | undefined;
-  readonly told: WatchLineCache;
+  readonly lineCache: WatchLineCache;
   /** Receives internal errors. */
   readonly onInternalError: (error: unknown) => void;
 }
@@ -198,7 +198,7 @@ class Watch {
   }
 
   #lineFor(event: WatchEvent, change: Change | undefined): Buffer | undefined {
-    const { form, told: lineCache, resource } = this.#request;
+    const { form, lineCache, resource } = this.#request;
     if (form === undefined || change === undefined) return this.#ownLine(event);
     const text = `${event.type} ${form}`;
     return lineCache.lineOf(change, { resource, text }, () => this.#ownLine(event));

@@ -27,7 +27,7 @@ interface PodClock {
   /** When the containers of a Job's pod exit. */
   finishAt?: number;
   /** The last Event message, so that it is not repeated. */
-  told?: string;
+  lastMessage?: string;
 }
 
 /** The clocks of all pods. */

@@ -128,8 +128,8 @@ function recordAttempt(
 /** Reports a missing reference once. Creating the object requeues the pod. */
 function reportMissing(sync: PodSync, { kind, of, message }: MissingReference): Decision {
   const { pod, view, clock, hostIp } = sync;
-  const isNewMessage = clock.told !== message;
-  clock.told = message;
+  const isNewMessage = clock.lastMessage !== message;
+  clock.lastMessage = message;
   if (kind === "volume") {
     const text = `MountVolume.SetUp failed for volume "${of}" : ${message}`;
     return isNewMessage ? { writes: [warningEvent(pod, "FailedMount", text)] } : NO_WRITES;

@@ -210,7 +210,7 @@ function defaultErrors(schema: JsonObject, at: string): readonly FieldError[] {
   if (isJsonObject(value) && decodeCustom(value, type).unknownFields.length > 0) {
     return [invalid(at, value, "must not have unknown fields")];
   }
-  return checkValue(value, type, "").faults.map((error) => ({
+  return checkValue(value, type, "").errors.map((error) => ({
     ...error,
     field: error.field === "" || error.field === "<nil>" ? at : `${at}.${error.field}`,
   }));

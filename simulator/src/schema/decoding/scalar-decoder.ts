@@ -13,7 +13,7 @@ import {
 
 type Scalar =
   | { readonly kind: "read"; readonly value: Json | undefined }
-  | { readonly kind: "wrong"; readonly fault: DecodeError };
+  | { readonly kind: "wrong"; readonly error: DecodeError };
 
 const INT32_MAX = 2 ** 31 - 1;
 const INT64_MAX = 2 ** 63;
@@ -25,8 +25,8 @@ const NO_POSITION: DecodePosition = { struct: "", goPath: "", path: "" };
 type Decode = (value: Json, schema: Schema, position: DecodePosition) => Scalar;
 
 const DECODERS: Readonly<Partial<Record<Schema["type"], Decode>>> = {
-  boolean: (value, schema, position) => decodeAs("boolean", value, { schema, place: position }),
-  number: (value, schema, position) => decodeAs("number", value, { schema, place: position }),
+  boolean: (value, schema, position) => decodeAs("boolean", value, { schema, position }),
+  number: (value, schema, position) => decodeAs("number", value, { schema, position }),
   integer: decodeInteger,
   "int-or-string": decodeIntOrText,
   string: decodeText,
@@ -47,7 +47,7 @@ export function decodeScalar(value: Json, schema: Schema, position: DecodePositi
 function decodeAs(
   type: "boolean" | "number" | "string",
   value: Json,
-  { schema, place: position }: { readonly schema: Schema; readonly place: DecodePosition },
+  { schema, position }: { readonly schema: Schema; readonly position: DecodePosition },
 ): Scalar {
   return typeof value === type ? read(value) : decodeError(typeError(value, schema, position));
 }
@@ -58,7 +58,7 @@ function decodeIntOrText(value: Json, schema: Schema, position: DecodePosition):
   const scalar = decodeInteger(value, { ...schema, ...INT32 }, position);
   if (scalar.kind === "read") return scalar;
   const inPatch = typeError(value, { ...schema, ...INT32 }, NO_POSITION).message;
-  return decodeError(fatalError(scalar.fault.message, inPatch));
+  return decodeError(fatalError(scalar.error.message, inPatch));
 }
 
 function decodeInteger(value: Json, schema: Schema, position: DecodePosition): Scalar {
@@ -78,7 +78,7 @@ function decodeText(value: Json, schema: Schema, position: DecodePosition): Scal
     case "byte":
       return decodeBytes(value, schema, position);
     default:
-      return decodeAs("string", value, { schema, place: position });
+      return decodeAs("string", value, { schema, position });
   }
 }
 
@@ -134,7 +134,7 @@ function read(value: Json | undefined): Scalar {
 }
 
 function decodeError(error: DecodeError): Scalar {
-  return { kind: "wrong", fault: error };
+  return { kind: "wrong", error };
 }
 
 /** Four base64 characters encode three bytes. */

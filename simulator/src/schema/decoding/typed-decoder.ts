@@ -18,7 +18,7 @@ const UNKNOWN_FIELDS_MAX = 100;
 /** Collects unknown fields and errors during the walk. */
 interface Findings {
   readonly unknownFields: string[];
-  readonly faults: DecodeError[];
+  readonly errors: DecodeError[];
 }
 
 /**
@@ -27,10 +27,10 @@ interface Findings {
  * @param path The prefix for the paths of unknown fields. Empty at the root.
  */
 export function decodeTyped(object: JsonObject, schema: Schema, path = ""): DecodedObject {
-  const findings: Findings = { unknownFields: [], faults: [] };
+  const findings: Findings = { unknownFields: [], errors: [] };
   const position: DecodePosition = { struct: structNameOf(schema), goPath: "", path };
-  const decoded = decodeStruct(object, { schema, place: position, findings });
-  const { faults: errors } = findings;
+  const decoded = decodeStruct(object, { schema, position, findings });
+  const { errors } = findings;
   return {
     object: decoded,
     unknownFields: findings.unknownFields.slice(0, UNKNOWN_FIELDS_MAX),
@@ -41,11 +41,11 @@ export function decodeTyped(object: JsonObject, schema: Schema, path = ""): Deco
 
 interface Walk {
   readonly schema: Schema;
-  readonly place: DecodePosition;
+  readonly position: DecodePosition;
   readonly findings: Findings;
 }
 
-function decodeStruct(object: JsonObject, { schema, place: position, findings }: Walk): JsonObject {
+function decodeStruct(object: JsonObject, { schema, position, findings }: Walk): JsonObject {
   const decoded = new Map<string, Json>();
   for (const [name, value] of Object.entries(object)) {
     const field = schema.properties.get(name);
@@ -55,7 +55,7 @@ function decodeStruct(object: JsonObject, { schema, place: position, findings }:
     } else {
       const goPath = childPath(position.goPath, name);
       const inner: DecodePosition = { struct: structNameOf(schema), goPath, path };
-      const read = decodeValue(value, { schema: field, place: inner, findings });
+      const read = decodeValue(value, { schema: field, position: inner, findings });
       if (read !== undefined) decoded.set(name, read);
     }
   }
@@ -68,50 +68,50 @@ function decodeStruct(object: JsonObject, { schema, place: position, findings }:
 
 /** @returns `undefined` for null, and after an error. */
 function decodeValue(value: Json, walk: Walk): Json | undefined {
-  const { schema, place: position, findings } = walk;
+  const { schema, position, findings } = walk;
   if (value === null) return undefined;
   if (schema.type === "any") return decodeAny(value, walk);
   if (schema.type === "object") return decodeMapping(value, walk);
   if (schema.type === "array") return decodeList(value, walk);
   const read = decodeScalar(value, schema, position);
   if (read.kind === "read") return read.value;
-  findings.faults.push(read.fault);
+  findings.errors.push(read.error);
   return undefined;
 }
 
-function decodeAny(value: Json, { schema, place: position, findings }: Walk): Json | undefined {
+function decodeAny(value: Json, { schema, position, findings }: Walk): Json | undefined {
   const read = decodeSchemaProps(value, schema, (props, propsSchema) =>
     decodeTyped(props, propsSchema),
   );
   if (read.wrong === undefined) return read.value;
-  findings.faults.push(fatalError(read.wrong(position), read.wrong(undefined)));
+  findings.errors.push(fatalError(read.wrong(position), read.wrong(undefined)));
   return undefined;
 }
 
 function decodeMapping(value: Json, walk: Walk): Json | undefined {
-  const { schema, place: position, findings } = walk;
+  const { schema, position, findings } = walk;
   if (!isJsonObject(value)) {
-    findings.faults.push(typeError(value, schema, position));
+    findings.errors.push(typeError(value, schema, position));
     return undefined;
   }
   const { values } = schema;
   if (values === undefined) return decodeStruct(value, walk);
   return mapFields(value, (each, key) => {
     const inner = { ...position, path: `${position.path}.${key}` };
-    return decodeValue(each, { schema: values, place: inner, findings }) ?? zeroOf(values);
+    return decodeValue(each, { schema: values, position: inner, findings }) ?? zeroOf(values);
   });
 }
 
-function decodeList(value: Json, { schema, place: position, findings }: Walk): Json | undefined {
+function decodeList(value: Json, { schema, position, findings }: Walk): Json | undefined {
   const { items } = schema;
   if (!isJsonList(value)) {
-    findings.faults.push(typeError(value, schema, position));
+    findings.errors.push(typeError(value, schema, position));
     return undefined;
   }
   if (items === undefined) return value;
   return value.map((each, index) => {
     const inner = { ...position, path: `${position.path}[${index}]` };
-    return decodeValue(each, { schema: items, place: inner, findings }) ?? zeroOf(items);
+    return decodeValue(each, { schema: items, position: inner, findings }) ?? zeroOf(items);
   });
 }
 

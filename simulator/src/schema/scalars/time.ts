@@ -10,7 +10,7 @@ interface ParseState {
   /** The unparsed input. */
   readonly rest: string;
   readonly parts: readonly string[];
-  readonly fault: string | undefined;
+  readonly error: string | undefined;
 }
 
 interface Element {
@@ -66,14 +66,10 @@ const MICROS_LENGTH = 7;
 export function parseTime(written: string, precision: TimePrecision): ParsedTime {
   const layout = LAYOUTS[precision];
   const opening = `parsing time ${JSON.stringify(written)}`;
-  const {
-    rest,
-    parts,
-    fault: error,
-  } = layout.elements.reduce<ParseState>(readElement, {
+  const { rest, parts, error } = layout.elements.reduce<ParseState>(readElement, {
     rest: written,
     parts: [],
-    fault: undefined,
+    error: undefined,
   });
   if (error !== undefined) {
     const as = error.startsWith("cannot parse") ? ` as "${layout.text}"` : "";
@@ -84,14 +80,14 @@ export function parseTime(written: string, precision: TimePrecision): ParsedTime
   return { kind: "parsed", text: inUtc(parts, precision) };
 }
 
-function readElement({ rest, parts, fault: error }: ParseState, element: Element): ParseState {
-  if (error !== undefined) return { rest, parts, fault: error };
+function readElement({ rest, parts, error }: ParseState, element: Element): ParseState {
+  if (error !== undefined) return { rest, parts, error };
   const found = element.pattern.exec(rest)?.[0];
   if (found === undefined) {
     return {
       rest,
       parts,
-      fault: `cannot parse ${JSON.stringify(rest)} as ${JSON.stringify(element.name)}`,
+      error: `cannot parse ${JSON.stringify(rest)} as ${JSON.stringify(element.name)}`,
     };
   }
   const { range } = element;
@@ -99,7 +95,7 @@ function readElement({ rest, parts, fault: error }: ParseState, element: Element
   return {
     rest: rest.slice(found.length),
     parts: [...parts, found],
-    fault: isOut ? `${range.name} out of range` : undefined,
+    error: isOut ? `${range.name} out of range` : undefined,
   };
 }
 

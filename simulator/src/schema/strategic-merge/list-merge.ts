@@ -137,13 +137,13 @@ export function orderItems(merged: readonly Json[], orders: Orders): readonly Js
   const patchItems = sorted(
     merged.flatMap((item, index) => {
       const place = places[index] ?? -1;
-      return place < 0 ? [] : [{ item, place }];
+      return place < 0 ? [] : [{ item, index: place }];
     }),
   );
   const serverItems = sorted(
     merged
       .filter((_, index) => (places[index] ?? -1) < 0)
-      .map((item) => ({ item, place: onServer.of(item) })),
+      .map((item) => ({ item, index: onServer.of(item) })),
   );
   return zip(serverItems, patchItems, onServer);
 }
@@ -156,14 +156,14 @@ export function checkOrder(
 ): void {
   if (wanted.length === 0 || patch.length === 0) return;
   const items = patch.filter((item) => directiveOf(item) !== "delete");
-  let place = 0;
+  let index = 0;
   for (const each of wanted) {
-    while (directiveOf(items[place]) !== undefined) place += 1;
-    const item = items[place];
+    while (directiveOf(items[index]) !== undefined) index += 1;
+    const item = items[index];
     if (item === undefined) return;
-    if (isJsonEqual(keyOf(item, mergeKey), keyOf(each, mergeKey))) place += 1;
+    if (isJsonEqual(keyOf(item, mergeKey), keyOf(each, mergeKey))) index += 1;
   }
-  if (place >= items.length) return;
+  if (index >= items.length) return;
   throw patchError(
     `The order in patch list:\n${goText(patch)}\n doesn't match $setElementOrder list:\n${goText(wanted)}\n`,
   );
@@ -176,7 +176,7 @@ function directiveOf(item: Json | undefined): Json | undefined {
 interface IndexedItem {
   readonly item: Json;
   /** The item's index in the reference order, or -1. */
-  readonly place: number;
+  readonly index: number;
 }
 
 function zip(
@@ -187,10 +187,10 @@ function zip(
   const all: Json[] = [];
   let server = 0;
   for (const { item } of patchItems) {
-    const place = onServer.of(item);
+    const index = onServer.of(item);
     for (
       let next = serverItems[server];
-      next !== undefined && next.place >= 0 && next.place < place;
+      next !== undefined && next.index >= 0 && next.index < index;
       next = serverItems[server]
     ) {
       all.push(next.item);
@@ -207,8 +207,8 @@ function zip(
  */
 function sorted(items: readonly IndexedItem[]): readonly IndexedItem[] {
   // If all items have an index, a normal sort gives the same result faster.
-  if (items.every(({ place }) => place >= 0)) {
-    return items.toSorted((one, other) => one.place - other.place);
+  if (items.every(({ index }) => index >= 0)) {
+    return items.toSorted((one, other) => one.index - other.index);
   }
   const result: IndexedItem[] = [];
   for (const item of items) {
@@ -219,9 +219,9 @@ function sorted(items: readonly IndexedItem[]): readonly IndexedItem[] {
   return result;
 }
 
-function goesBefore({ place }: IndexedItem, other: IndexedItem | undefined): boolean {
-  const before = other?.place ?? -1;
-  return place < 0 || before < 0 || place < before;
+function goesBefore({ index }: IndexedItem, other: IndexedItem | undefined): boolean {
+  const before = other?.index ?? -1;
+  return index < 0 || before < 0 || index < before;
 }
 
 /** Indexes a list's items by key. */
@@ -251,9 +251,9 @@ class ItemIndex {
    * reaches an item without a key.
    */
   of(item: Json): number {
-    const place = this.#places.get(canonicalText(keyOf(item, this.#mergeKey)));
-    if (place === undefined && this.#keyless !== undefined) keyOf(this.#keyless, this.#mergeKey);
-    return place ?? -1;
+    const index = this.#places.get(canonicalText(keyOf(item, this.#mergeKey)));
+    if (index === undefined && this.#keyless !== undefined) keyOf(this.#keyless, this.#mergeKey);
+    return index ?? -1;
   }
 }
 
@@ -310,10 +310,10 @@ function afterDeletes(
   const behind: Json[] = [];
   let last = live.length - 1;
   for (const key of deleted) {
-    for (const place of places.get(key) ?? []) {
+    for (const index of places.get(key) ?? []) {
       while (gone.has(last)) last -= 1;
       behind.push(live[last] ?? null);
-      gone.add(place);
+      gone.add(index);
     }
     places.delete(key);
   }

@@ -39,7 +39,7 @@ const NOT_CHECKED: FieldError = {
  */
 export function checkValues(object: JsonObject, schema: Schema): readonly FieldError[] {
   const errors = [
-    ...checkValue(object, schema, "").faults,
+    ...checkValue(object, schema, "").errors,
     ...checkEmbedded(object, schema, ""),
     ...checkListKeys(object, schema, ""),
   ];

@@ -17,19 +17,19 @@ import { checkNumber, checkText, checkType } from "./scalar-checks.ts";
 export function checkValue(value: Json, schema: Schema, path: string): Checked {
   const type = checkType(value, schema, path);
   const choice = checkEnum(value, schema, path);
-  if (value === null) return { faults: [...type, ...choice], matches: 1 };
+  if (value === null) return { errors: [...type, ...choice], matches: 1 };
   const branches = checkBranches(schema.rules, path, (branch) =>
     checkValue(value, schemaOfValue(branch), path),
   );
   const inner = checkInner(value, schema, path);
   const hasType = schema.type === "any" ? 0 : 1;
   return {
-    faults: [
+    errors: [
       ...type,
-      ...branches.faults,
-      ...(isJsonObject(value) ? [] : inner.faults),
+      ...branches.errors,
+      ...(isJsonObject(value) ? [] : inner.errors),
       ...choice,
-      ...(isJsonObject(value) ? inner.faults : []),
+      ...(isJsonObject(value) ? inner.errors : []),
     ],
     matches: hasType + (type.length === 0 ? 1 : 0) + branches.matches + inner.matches,
   };
@@ -43,10 +43,10 @@ function checkEnum(value: Json, { rules }: Schema, path: string): readonly Field
 }
 
 function checkInner(value: Json, schema: Schema, path: string): Checked {
-  if (typeof value === "string") return { faults: checkText(value, schema, path), matches: 0 };
-  if (typeof value === "number") return { faults: checkNumber(value, schema, path), matches: 0 };
+  if (typeof value === "string") return { errors: checkText(value, schema, path), matches: 0 };
+  if (typeof value === "number") return { errors: checkNumber(value, schema, path), matches: 0 };
   if (isJsonList(value)) return checkList(value, schema, path);
-  return isJsonObject(value) ? checkObject(value, schema, path) : { faults: [], matches: 0 };
+  return isJsonObject(value) ? checkObject(value, schema, path) : { errors: [], matches: 0 };
 }
 
 function checkList(list: readonly Json[], { items, rules }: Schema, path: string): Checked {
@@ -82,7 +82,7 @@ function checkObject(object: JsonObject, schema: Schema, path: string): Checked 
         ? NOTHING_CHECKED
         : checkProperty(value, field, childPath(path, name));
     }),
-    { faults: missing.map((name) => required(childPath(path, name))), matches: 0 },
+    { errors: missing.map((name) => required(childPath(path, name))), matches: 0 },
   ]);
 }
 
@@ -102,7 +102,7 @@ function checkProperty(value: Json, field: Schema, path: string): Checked {
 
 function joined(parts: readonly Checked[]): Checked {
   return {
-    faults: parts.flatMap((part) => part.faults),
+    errors: parts.flatMap((part) => part.errors),
     matches: parts.reduce((sum, part) => sum + part.matches, 0),
   };
 }
@@ -112,7 +112,7 @@ function tooFew(
   { path, size, least: min, of }: { path: string; size: number; least: number; of: string },
 ): Checked {
   const detail = `${path} in body should have at least ${min} ${of}`;
-  return applies ? { faults: [invalid(path, size, detail)], matches: 0 } : NOTHING_CHECKED;
+  return applies ? { errors: [invalid(path, size, detail)], matches: 0 } : NOTHING_CHECKED;
 }
 
 function tooMany(
@@ -121,19 +121,19 @@ function tooMany(
 ): Checked {
   const detail = `must have at most ${max} items`;
   return applies
-    ? { faults: [{ kind: "too-many", field: path, value: size, detail }], matches: 0 }
+    ? { errors: [{ kind: "too-many", field: path, value: size, detail }], matches: 0 }
     : NOTHING_CHECKED;
 }
 
 interface Checked {
-  readonly faults: readonly FieldError[];
+  readonly errors: readonly FieldError[];
   /**
    * The number of checks made. If all branches fail, the real server reports the one with the most.
    */
   readonly matches: number;
 }
 
-const NOTHING_CHECKED: Checked = { faults: [], matches: 0 };
+const NOTHING_CHECKED: Checked = { errors: [], matches: 0 };
 
 /**
  * Checks `anyOf`, `oneOf`, `allOf` and `not`, in this order. `check` validates the value against
@@ -150,10 +150,10 @@ function checkBranches(
     checkAllOf(branchesOf(rules, "allOf").map(check), path),
   ];
   const not = objectAt(rules, "not");
-  const violatesNot = not !== undefined && check(not).faults.length === 0;
+  const violatesNot = not !== undefined && check(not).errors.length === 0;
   return {
-    faults: [
-      ...parts.flatMap((part) => part.faults),
+    errors: [
+      ...parts.flatMap((part) => part.errors),
       ...(violatesNot ? [schemaError(path, "must not validate the schema (not)")] : []),
     ],
     matches: parts.reduce((sum, part) => sum + part.matches, 0),
@@ -176,7 +176,7 @@ function checkOneOf(branches: readonly Checked[], path: string): Checked {
   const text = "must validate one and only one schema (oneOf).";
   if (passed.length === 0) return withBest(branches, schemaError(path, `${text} Found none valid`));
   const detail = `${text} Found ${passed.length} valid alternatives`;
-  return { faults: [schemaError(path, detail)], matches: 0 };
+  return { errors: [schemaError(path, detail)], matches: 0 };
 }
 
 function checkAllOf(branches: readonly Checked[], path: string): Checked {
@@ -185,8 +185,8 @@ function checkAllOf(branches: readonly Checked[], path: string): Checked {
   const detail = `must validate all the schemas (allOf)${none}`;
   const isWhole = passed.length === branches.length;
   return {
-    faults: [
-      ...branches.flatMap((branch) => branch.faults),
+    errors: [
+      ...branches.flatMap((branch) => branch.errors),
       ...(isWhole ? [] : [schemaError(path, detail)]),
     ],
     matches: branches.reduce((sum, branch) => sum + branch.matches, 0),
@@ -198,11 +198,11 @@ function withBest(branches: readonly Checked[], own: FieldError): Checked {
   const best = branches.reduce((found, branch) =>
     branch.matches > found.matches ? branch : found,
   );
-  return { faults: [own, ...best.faults], matches: best.matches };
+  return { errors: [own, ...best.errors], matches: best.matches };
 }
 
 function isPassed(branch: Checked): boolean {
-  return branch.faults.length === 0;
+  return branch.errors.length === 0;
 }
 
 /** These errors have their path only in the message. */

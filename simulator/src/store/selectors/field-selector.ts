@@ -29,10 +29,10 @@ const SIGNS = ["!=", "==", "="];
 export function parseFieldSelector(text: string, owner: FieldOwner): FieldSelector {
   const terms = splitTerms(text).filter((term) => term !== "");
   const written = terms.map((term) => parseTerm(term, text));
-  const { fields, refusal } = fieldLabelsOf(owner);
+  const { fields, describeUnsupported } = fieldLabelsOf(owner);
   return written.map((requirement) => {
     const read = fields.get(requirement.label);
-    if (read === undefined) throw badRequest(refusal(requirement.label));
+    if (read === undefined) throw badRequest(describeUnsupported(requirement.label));
     return { ...requirement, read };
   });
 }
@@ -72,7 +72,7 @@ type ReadField = (object: JsonObject) => string;
 /** The selectable fields of a kind, and the error message for any other field. */
 interface FieldLabels {
   readonly fields: ReadonlyMap<string, ReadField>;
-  readonly refusal: (label: string) => string;
+  readonly describeUnsupported: (label: string) => string;
 }
 
 /** The kind that a selector applies to. */
@@ -154,10 +154,11 @@ function fieldLabelsOf(owner: FieldOwner): FieldLabels {
   if (owner.isCustom) return customLabels(owner);
   const name = groupKind(owner);
   const own = LABELS.get(name);
-  if (own === undefined) return { fields: mapOf(METADATA), refusal: unsupportedMetadataLabel };
+  if (own === undefined)
+    return { fields: mapOf(METADATA), describeUnsupported: unsupportedMetadataLabel };
   return {
     fields: mapOf(own),
-    refusal: name === "Job.batch" ? unsupportedJobLabel : unsupportedLabel,
+    describeUnsupported: name === "Job.batch" ? unsupportedJobLabel : unsupportedLabel,
   };
 }
 
@@ -168,7 +169,7 @@ function customLabels({ isNamespaced, selectableFields = [] }: FieldOwner): Fiel
   });
   return {
     fields: new Map([...mapOf(isNamespaced ? METADATA : NAME_ONLY), ...own]),
-    refusal: unsupportedLabel,
+    describeUnsupported: unsupportedLabel,
   };
 }
 

@@ -74,5 +74,5 @@ function updated(by: string, spec: Json): Write {
 }
 
 function refusalOf(...writes: readonly Write[]): StatusError | undefined {
-  return runWrites(WIDGET, writes).refusal;
+  return runWrites(WIDGET, writes).error;
 }

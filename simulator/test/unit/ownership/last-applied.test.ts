@@ -14,10 +14,7 @@ describe("the last client-side apply", () => {
   };
 
   test("can be taken over by kubectl without force, which updates the annotation", () => {
-    const { object, refusal: error } = runWrites(WIDGET, [
-      before,
-      applied("kubectl", { title: "<2>" }),
-    ]);
+    const { object, error } = runWrites(WIDGET, [before, applied("kubectl", { title: "<2>" })]);
     expect(error).toBeUndefined();
     expect(objectAt(object, "metadata", "annotations")).toEqual({
       [LAST_APPLIED]: `{"apiVersion":"test.dev/v1","kind":"Widget","metadata":{"name":"w"},"spec":{"title":"\\u003c2\\u003e"}}\n`,
@@ -27,13 +24,13 @@ describe("the last client-side apply", () => {
 
   test("conflicts for other managers, and for fields that have changed since", () => {
     const other = runWrites(WIDGET, [before, applied("flux", { title: "2" })]);
-    expect(other.refusal?.code).toBe(409);
+    expect(other.error?.code).toBe(409);
     const changed = runWrites(WIDGET, [
       before,
       updated("u", { title: "9", list: ["a"] }),
       applied("kubectl", { title: "2", list: ["b"] }),
     ]);
-    expect(changed.refusal?.message).toBe(
+    expect(changed.error?.message).toBe(
       `Apply failed with 1 conflict: conflict with "u" using test.dev/v1: .spec.title`,
     );
   });
@@ -48,7 +45,7 @@ describe("the last client-side apply", () => {
       ...before,
       update: { ...before.update, metadata: { annotations: { [LAST_APPLIED]: text } } },
     };
-    expect(runWrites(WIDGET, [write, applied("kubectl", { title: "2" })]).refusal?.code).toBe(409);
+    expect(runWrites(WIDGET, [write, applied("kubectl", { title: "2" })]).error?.code).toBe(409);
   });
 
   test("leaves no annotation where there was none", () => {

@@ -63,21 +63,21 @@ describe("a write through scale", () => {
       replicas: 4,
     },
   ])("$what", ({ writes, owners, replicas }) => {
-    const { object, refusal: error } = runWrites(DEPLOYMENT, writes);
+    const { object, error } = runWrites(DEPLOYMENT, writes);
     expect(error).toBeUndefined();
     expect(ownersOf(object)).toEqual(owners);
     expect(objectAt(object, "spec")?.["replicas"]).toBe(replicas);
   });
 
   test("conflicts name the version of the scale", () => {
-    const { refusal: error } = runWrites(DEPLOYMENT, [two, scaleApplied("b", 3)]);
+    const { error } = runWrites(DEPLOYMENT, [two, scaleApplied("b", 3)]);
     expect(error?.message).toBe(
       `Apply failed with 1 conflict: conflict with "u" using autoscaling/v1: .spec.replicas`,
     );
   });
 
   test("an apply that would change a custom resource fails, as on the real server", () => {
-    const { refusal: error } = runWrites(WIDGET, [applied("a", { replicas: 2 }), forced("b", 3)]);
+    const { error } = runWrites(WIDGET, [applied("a", { replicas: 2 }), forced("b", 3)]);
     expect(error?.message).toBe(
       "failed to convert new object (/w; autoscaling/v1, Kind=Scale) to proper version: request to convert CR to an invalid group/version: autoscaling/v1",
     );

@@ -148,7 +148,7 @@ describe("an apply", () => {
       owners: ["a/Apply@3 .title"],
     },
   ])("$what", ({ writes, spec, owners }) => {
-    const { object, refusal: error } = runWrites(WIDGET, writes);
+    const { object, error } = runWrites(WIDGET, writes);
     expect(error).toBeUndefined();
     expect(object["spec"]).toEqual(spec);
     expect(ownersOf(object)).toEqual(owners);

@@ -104,7 +104,7 @@ async function updateRemoteRef(
   });
   const lines = parsePktLines(await bytesOf(response.body));
   if (lines === undefined) throw invalidResponseError(url);
-  const { report, said: serverText } = splitBands(lines);
+  const { report, serverText } = splitBands(lines);
   const status = parsePktLines(report)?.map(textOfPkt) ?? [];
   if (status.includes("unpack ok") && status.includes(`ok ${ref}`)) return undefined;
   const rejections = status.filter((line) => line.startsWith("ng ") || /^unpack (?!ok)/.test(line));
@@ -117,7 +117,7 @@ async function updateRemoteRef(
  *
  * @see https://git-scm.com/docs/pack-protocol#_packfile_data
  */
-function splitBands(lines: readonly PktLine[]): { report: Buffer; said: string } {
+function splitBands(lines: readonly PktLine[]): { report: Buffer; serverText: string } {
   const report: Buffer[] = [];
   const serverText: Buffer[] = [];
   for (const line of lines) {
@@ -126,7 +126,7 @@ function splitBands(lines: readonly PktLine[]): { report: Buffer; said: string }
     if (line.data[0] === 1) report.push(data);
     else serverText.push(data);
   }
-  return { report: Buffer.concat(report), said: Buffer.concat(serverText).toString("utf8") };
+  return { report: Buffer.concat(report), serverText: Buffer.concat(serverText).toString("utf8") };
 }
 
 function invalidResponseError(url: string): SourceError {

@@ -135,7 +135,7 @@ export class ApiClient {
       signal,
       idleMs,
     );
-    if (stream.kind === "refused" && stream.answer.status === 401) {
+    if (stream.kind === "refused" && stream.response.status === 401) {
       this.#options.credentials.drop(credentials);
     }
     return stream;

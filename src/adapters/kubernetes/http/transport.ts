@@ -15,7 +15,7 @@ export interface ApiResponse {
 /** A watch that the server accepted, or its error. */
 export type ApiStream =
   | { readonly kind: "open"; readonly chunks: AsyncIterable<Buffer> }
-  | { readonly kind: "refused"; readonly answer: ApiResponse };
+  | { readonly kind: "refused"; readonly response: ApiResponse };
 
 export interface SendOptions {
   readonly signal?: AbortSignal | undefined;
@@ -165,7 +165,7 @@ export class Transport {
       }
       return {
         kind: "refused",
-        answer: {
+        response: {
           status,
           body: parseBody(text),
           retryAfterMs: parseRetryAfter(headers["retry-after"]),

@@ -90,7 +90,7 @@ export class WatchStream {
         this.#isExpired = true;
         throw error;
       });
-    if (stream.kind === "refused") return this.#fail(stream.answer);
+    if (stream.kind === "refused") return this.#fail(stream.response);
     onOpen();
     const lines = new JsonLines();
     for await (const chunk of stream.chunks) {

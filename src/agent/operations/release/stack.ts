@@ -33,13 +33,13 @@ export async function releaseStack(
   }: { readonly isDryRun: boolean; readonly beforeEach: () => Promise<void> },
 ): Promise<ReleaseResult> {
   const found = await findMembers(stack);
-  const results: ReleasedObject[] = [...found.unlisted];
+  const results: ReleasedObject[] = [...found.listFailed];
   for (const ref of found.refs) {
     await beforeEach();
     results.push(await releaseObject(ref, { ...stack.ports, ...ownershipOf(stack), isDryRun }));
   }
   const isComplete = results.every(({ outcome }) => outcome !== "refused");
-  const isUnknown = found.unlisted.length > 0;
+  const isUnknown = found.listFailed.length > 0;
   if (!isComplete || isDryRun) return { objects: results, isUnknown };
   await beforeEach();
   return { objects: [...results, ...(await deleteStackState(stack))], isUnknown };
@@ -65,12 +65,12 @@ function belongsToStack(live: JsonObject, { applySetId, earlierSets }: StackToRe
 
 interface Members {
   readonly refs: readonly ObjectRef[];
-  readonly unlisted: readonly ReleasedObject[];
+  readonly listFailed: readonly ReleasedObject[];
 }
 
 async function findMembers(stack: StackToRelease): Promise<Members> {
   const refs: ObjectRef[] = [];
-  const { parents: stateConfigMaps, unseen: readFailures } = await readStateConfigMaps(stack);
+  const { parents: stateConfigMaps, listFailed: readFailures } = await readStateConfigMaps(stack);
   const listFailures: ReleasedObject[] = [...readFailures];
   stack.ports.cluster.setRecorded(
     stateConfigMaps.flatMap((live) => readStoredState(live).scope.namespaces),
@@ -82,7 +82,7 @@ async function findMembers(stack: StackToRelease): Promise<Members> {
       listFailures.push(failedRelease(kind, error));
     }
   }
-  return { refs, unlisted: listFailures };
+  return { refs, listFailed: listFailures };
 }
 
 /**

@@ -35,7 +35,7 @@ interface StateConfigMaps {
   /** The one for the current name comes first. */
   readonly parents: readonly JsonObject[];
   /** Failed reads of the state ConfigMaps of earlier names. */
-  readonly unseen: readonly ReleasedObject[];
+  readonly listFailed: readonly ReleasedObject[];
 }
 
 /**
@@ -54,7 +54,7 @@ export async function readStateConfigMaps(stack: StackToRelease): Promise<StateC
       readFailures.push(failedRelease(objectKey(id), error));
     }
   }
-  return { parents: configMaps, unseen: readFailures };
+  return { parents: configMaps, listFailed: readFailures };
 }
 
 function earlierStateIds({ earlierNames, stateId }: StackToRelease): readonly ObjectId[] {

@@ -126,17 +126,17 @@ async function planFiles(
   });
   const byFile = groupBy(plain.toReversed(), ({ file }) => file);
   const parts: Partial<Adoption<ProposedDrift>>[] = [{ refused }];
-  const budget = { left: READ_CHARACTERS_MAX };
+  const budget = { remaining: READ_CHARACTERS_MAX };
   let capacity = findProposalBudget(context.proposal.book);
   let deferred = 0;
   for (const [file, newest] of byFile) {
-    if (capacity.offers === 0 || budget.left < 0) {
+    if (capacity.offers === 0 || budget.remaining < 0) {
       deferred += newest.length;
       continue;
     }
     const text = await read(file);
     const files = new Map(text === undefined ? [] : [[file, text]]);
-    budget.left -= text?.length ?? 0;
+    budget.remaining -= text?.length ?? 0;
     const part = planNewest(
       {
         manifests: inFile.get(file) ?? [],

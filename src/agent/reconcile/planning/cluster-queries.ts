@@ -32,19 +32,19 @@ import type { StackPorts } from "../../runtime/setup.ts";
 import { listPodsAndControllers } from "./pod-users.ts";
 
 export type QueryResult = { readonly object: ObjectKey } & (
-  | { readonly ask: "object"; readonly value: Observation; readonly rollout?: RolloutStatus }
-  | { readonly ask: "source"; readonly value: ConfigSourceRead }
-  | { readonly ask: "dependents"; readonly value: FoundDependents }
-  | { readonly ask: "siblings" }
-  | { readonly ask: "pods"; readonly key: string; readonly value: ListedPods }
-  | { readonly ask: "warning"; readonly key: string; readonly value: string }
-  | { readonly ask: "at-version"; readonly key: string; readonly value: Observation }
-  | { readonly ask: "dry-run"; readonly key: string; readonly value: DryRunResult }
-  | { readonly ask: "probe"; readonly key: string; readonly value: ProbeResult }
-  | { readonly ask: "manifest-at"; readonly key: string; readonly value: EarlierManifest }
+  | { readonly type: "object"; readonly value: Observation; readonly rollout?: RolloutStatus }
+  | { readonly type: "source"; readonly value: ConfigSourceRead }
+  | { readonly type: "dependents"; readonly value: FoundDependents }
+  | { readonly type: "other-stacks" }
+  | { readonly type: "pods"; readonly key: string; readonly value: ListedPods }
+  | { readonly type: "warning"; readonly key: string; readonly value: string }
+  | { readonly type: "at-version"; readonly key: string; readonly value: Observation }
+  | { readonly type: "dry-run"; readonly key: string; readonly value: DryRunResult }
+  | { readonly type: "probe"; readonly key: string; readonly value: ProbeResult }
+  | { readonly type: "manifest-at"; readonly key: string; readonly value: EarlierManifest }
 );
 
-export type QueryOf<Type extends Query["ask"]> = Extract<Query, { readonly ask: Type }>;
+export type QueryOf<Type extends Query["type"]> = Extract<Query, { readonly type: Type }>;
 
 export type ClusterQuery = QueryOf<
   "object" | "at-version" | "source" | "rollout" | "pods" | "warning" | "dry-run" | "probe"
@@ -68,36 +68,36 @@ export async function queryCluster(
   scope: RolloutScope,
 ): Promise<QueryResult> {
   const { cluster } = ports;
-  const { ask, ref } = query;
+  const { type, ref } = query;
   const object = objectKey(ref.id);
-  switch (ask) {
+  switch (type) {
     case "object":
-      return { ask, object, value: await read(ref, cluster) };
+      return { type, object, value: await read(ref, cluster) };
     case "rollout":
-      return { ask: "object", object, ...(await readRollout(ref, ports, scope)) };
+      return { type: "object", object, ...(await readRollout(ref, ports, scope)) };
     case "source": {
       const observed = await read(ref, cluster);
       const observation =
         observed.kind === "not-served"
           ? ({ kind: "unreadable", reason: "the cluster does not serve its kind" } as const)
           : observed;
-      return { ask, object, value: { isFresh: true, observation } };
+      return { type, object, value: { isFresh: true, observation } };
     }
     case "at-version":
-      return { ask, object, key: query.key, value: await read(ref, cluster) };
+      return { type, object, key: query.key, value: await read(ref, cluster) };
     case "pods":
       return {
-        ask,
+        type,
         object,
         key: query.key,
         value: await listPodsAndControllers(query.key, cluster),
       };
     case "warning":
-      return { ask, object, key: query.key, value: await readWarning(query, cluster, scope) };
+      return { type, object, key: query.key, value: await readWarning(query, cluster, scope) };
     case "dry-run":
-      return { ask, object, key: query.key, value: await dryRun(query, cluster) };
+      return { type, object, key: query.key, value: await dryRun(query, cluster) };
     case "probe":
-      return { ask, object, key: query.key, value: await probe(query, cluster) };
+      return { type, object, key: query.key, value: await probe(query, cluster) };
   }
 }
 
@@ -137,7 +137,7 @@ async function readRollout(
         owned: await cache.readOwned(object, lists),
         facts: served?.facts ?? NO_FACTS,
         readAtMs,
-        source: "fresh",
+        freshness: "fresh",
       },
     };
   } catch (error) {
@@ -194,7 +194,7 @@ export async function dryRun(
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     const { code, message, retry } = error;
-    return { kind: "refused", refusal: { code, message, retry } };
+    return { kind: "refused", error: { code, message, retry } };
   }
 }
 

@@ -61,8 +61,8 @@ export async function searchDependents(
   for (const target of kinds) {
     const referring = findDependentKinds(target, setup.rules.associations);
     const found = await run(referring.map((kind) => ({ cluster, kind, labelSelector: "" })));
-    const listFailures = [...others.unseen, ...members.unseen];
-    byKind.set(target, join([found, { objects: ofOthers, unseen: listFailures }]));
+    const listFailures = [...others.listFailed, ...members.listFailed];
+    byKind.set(target, join([found, { objects: ofOthers, listFailed: listFailures }]));
   }
   return new Map(targets.map((id) => [objectKey(id), byKind.get(kindKey(id)) ?? join([])]));
 }
@@ -70,7 +70,7 @@ export async function searchDependents(
 interface MemberSearches {
   readonly searches: readonly Search[];
   /** Set if state ConfigMaps could not be read, although that is permitted. */
-  readonly unseen: readonly UnlistedKind[];
+  readonly listFailed: readonly UnlistedKind[];
 }
 
 /**
@@ -125,10 +125,10 @@ async function findMemberSearches(
         wherePermitted: scope.namespaces,
       }));
     });
-    return { searches: [...searches, ...ofOtherStacks.flat()], unseen: [] };
+    return { searches: [...searches, ...ofOtherStacks.flat()], listFailed: [] };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    return { searches: [], unseen: [listFailureOf("ConfigMap", error)] };
+    return { searches: [], listFailed: [listFailureOf("ConfigMap", error)] };
   }
 }
 
@@ -156,13 +156,13 @@ async function search(wanted: Search): Promise<FoundDependents> {
       wherePermitted === undefined
         ? await cluster.list(selection)
         : (await cluster.listPermitted(selection, wherePermitted)).objects;
-    if (objects.length <= OBJECTS_MAX) return { objects, unseen: [] };
+    if (objects.length <= OBJECTS_MAX) return { objects, listFailed: [] };
     const reason = `there are more than ${OBJECTS_MAX}`;
-    return { objects: [], unseen: [{ ...groupKind, reason, isForbidden: false }] };
+    return { objects: [], listFailed: [{ ...groupKind, reason, isForbidden: false }] };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     if (error.code === "unknown-kind") return join([]);
-    return { objects: [], unseen: [listFailureOf(wanted.kind, error)] };
+    return { objects: [], listFailed: [listFailureOf(wanted.kind, error)] };
   }
 }
 
@@ -175,8 +175,8 @@ function join(all: readonly FoundDependents[]): FoundDependents {
   const objects: readonly JsonObject[] = all.flatMap((each) => each.objects);
   return {
     objects: uniqueBy(objects, (each) => objectKey(idOf(each))),
-    unseen: uniqueBy(
-      all.flatMap((each) => each.unseen),
+    listFailed: uniqueBy(
+      all.flatMap((each) => each.listFailed),
       kindKey,
     ),
   };

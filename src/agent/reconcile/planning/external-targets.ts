@@ -20,13 +20,13 @@ const FRESH_MS = 5_000;
 
 const POLL_MS_MIN = 100;
 
-const UNPOLLED = { answer: { kind: "unpolled" }, secretVersion: "" } as const;
+const UNPOLLED = { result: { kind: "unpolled" }, secretVersion: "" } as const;
 
-type PollResult = Omit<ExternalStatus, "source">;
+type PollResult = Omit<ExternalStatus, "freshness">;
 
 interface Polled {
   readonly target: ExternalTarget;
-  readonly askedAtMs: number;
+  readonly polledAtMs: number;
   readonly rollout: PollResult;
 }
 
@@ -45,14 +45,14 @@ export class ExternalTargets {
     const { config, ports } = this.#setup;
     const freshAfterMs = ports.clock.now() - Math.min(FRESH_MS, config.external.pollMs);
     return new Map(
-      [...this.#targets].map(([key, { rollout: result, askedAtMs: polledAtMs }]) => [
+      [...this.#targets].map(([key, { rollout: result, polledAtMs }]) => [
         key,
-        { ...result, source: polledAtMs > freshAfterMs ? "fresh" : "cache" },
+        { ...result, freshness: polledAtMs > freshAfterMs ? "fresh" : "cache" },
       ]),
     );
   }
 
-  async ask(
+  async query(
     targets: readonly ExternalTarget[],
     signal?: AbortSignal,
   ): Promise<ReadonlyMap<string, ExternalStatus>> {
@@ -62,7 +62,7 @@ export class ExternalTargets {
         async (target) =>
           [
             externalKey(target),
-            { ...(await this.#pollOne(target, signal)), source: "fresh" },
+            { ...(await this.#pollOne(target, signal)), freshness: "fresh" },
           ] as const,
       ),
     );
@@ -81,21 +81,21 @@ export class ExternalTargets {
     while (allow.length > 0 && !signal.aborted) {
       const oldestMs = Math.min(
         clock.now(),
-        ...[...this.#targets.values()].map(({ askedAtMs: polledAtMs }) => polledAtMs),
+        ...[...this.#targets.values()].map(({ polledAtMs }) => polledAtMs),
       );
       await pause(clock, Math.max(POLL_MS_MIN, oldestMs + pollMs - clock.now()), signal);
       if (signal.aborted) return;
       const due = [...this.#targets].filter(
-        ([, { askedAtMs: polledAtMs }]) => clock.now() - polledAtMs >= pollMs,
+        ([, { polledAtMs }]) => clock.now() - polledAtMs >= pollMs,
       );
-      const results = await this.ask(
+      const results = await this.query(
         due.map(([, { target }]) => target),
         signal,
       );
       if (
         due.some(
           ([key, { rollout: result }]) =>
-            !isDeepStrictEqual(result.answer, results.get(key)?.answer),
+            !isDeepStrictEqual(result.result, results.get(key)?.result),
         )
       ) {
         onChange();
@@ -108,13 +108,13 @@ export class ExternalTargets {
     const polledAtMs = this.#setup.ports.clock.now();
     if (!this.#targets.has(key)) {
       if (this.#targets.size >= TARGETS_MAX) {
-        return { answer: { kind: "unreachable", fault: "too-many" }, secretVersion: "" };
+        return { result: { kind: "unreachable", error: "too-many" }, secretVersion: "" };
       }
       // It counts against the limit while its request runs.
-      this.#targets.set(key, { target, askedAtMs: polledAtMs, rollout: UNPOLLED });
+      this.#targets.set(key, { target, polledAtMs, rollout: UNPOLLED });
     }
     const result = await this.#request(target, signal);
-    this.#targets.set(key, { target, askedAtMs: polledAtMs, rollout: result });
+    this.#targets.set(key, { target, polledAtMs, rollout: result });
     return result;
   }
 
@@ -127,14 +127,14 @@ export class ExternalTargets {
     try {
       const observed = await ports.cluster.read(ref);
       if (observed.kind !== "present") return UNPOLLED;
-      const answer = await ports.external.ask({
+      const answer = await ports.external.query({
         kind,
         secret: observed.object,
         allow: config.external.allow,
         endpoints: config.external.endpoints,
         signal,
       });
-      return { answer, secretVersion: resourceVersionOf(observed.object) };
+      return { result: answer, secretVersion: resourceVersionOf(observed.object) };
     } catch (error) {
       // The edge to the Secret reports the API error.
       if (!(error instanceof ClusterError)) throw error;

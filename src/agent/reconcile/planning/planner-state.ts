@@ -100,8 +100,8 @@ export class PlannerState {
     this.external = new ExternalTargets(setup);
   }
 
-  get memory(): HistoryStore {
-    return this.#builder.memory;
+  get history(): HistoryStore {
+    return this.#builder.history;
   }
 
   get isQuerying(): boolean {
@@ -114,7 +114,7 @@ export class PlannerState {
   }
 
   restore(status: StackStatus | undefined, stored: StoredState): void {
-    this.memory.restore(status, stored);
+    this.history.restore(status, stored);
     this.receipts.restore(stored.receipts);
     this.#needsFullPlan = true;
   }
@@ -128,14 +128,14 @@ export class PlannerState {
     try {
       this.#isQuerying = true;
       for (let round = 0; plan.queries.length > 0 && round < ROUNDS_MAX; round += 1) {
-        const [{ answers: queryResults, slow }, external] = await Promise.all([
-          this.#queries.answer(plan.queries),
-          this.external.ask(
+        const [{ results: queryResults, slow }, external] = await Promise.all([
+          this.#queries.run(plan.queries),
+          this.external.query(
             ofType(plan.queries, "external").map(({ ref, kind }) => ({ ref, kind })),
           ),
         ]);
         this.#add(queryResults, slow);
-        if (plan.queries.some(({ ask }) => ask === "stacks")) {
+        if (plan.queries.some(({ type }) => type === "stacks")) {
           snapshot = {
             ...snapshot,
             stackWaits: await this.#parts.dependencies.read(active.desired, options.isSinglePass),
@@ -144,8 +144,8 @@ export class PlannerState {
         if (external.size > 0) {
           snapshot = { ...snapshot, external: new Map([...snapshot.external, ...external]) };
         }
-        if (queryResults.some(({ ask }) => ask === "siblings")) {
-          snapshot = { ...snapshot, siblings: otherStacks.describe(cache.orphans) };
+        if (queryResults.some(({ type }) => type === "other-stacks")) {
+          snapshot = { ...snapshot, otherStacks: otherStacks.describe(cache.orphans) };
         }
         plan = await this.#planOnce(snapshot);
       }
@@ -160,11 +160,11 @@ export class PlannerState {
     { plan, snapshot, index }: PlannedPass,
     results: Parameters<typeof findHistoryUpdates>[1],
   ): void {
-    this.external.retain(plan.outside);
+    this.external.retain(plan.externalTargets);
     this.#podUsers.note(plan, snapshot.nowMs);
-    this.memory.notePlanned(snapshot.nowMs);
+    this.history.notePlanned(snapshot.nowMs);
     for (const [key, entry] of findHistoryUpdates(plan, results, snapshot)) {
-      this.memory.set(key, entry);
+      this.history.set(key, entry);
       this.receipts.note(key, entry);
     }
     for (const { ref, step, drifts } of plan.active) {
@@ -225,8 +225,8 @@ export class PlannerState {
     return {
       ...cluster,
       ...this.#builder.parts,
-      unlisted: new Map([
-        ...observed.unlisted,
+      listFailed: new Map([
+        ...observed.listFailed,
         ...pendingCreates.map(
           (key) => [scopeOfKey(key).kind, `a write to ${key} has not been answered yet`] as const,
         ),
@@ -240,7 +240,7 @@ export class PlannerState {
       podUsers: this.#podUsers.read(cache.watches, changed.size > 0, nowMs),
       isSinglePass: options.isSinglePass,
       isSuspended: state.suspension !== undefined,
-      siblings: otherStacks.describe(cache.orphans),
+      otherStacks: otherStacks.describe(cache.orphans),
       stackWaits: this.#parts.dependencies.begin(desired),
       confirmedPrune: active.confirmsPrune
         ? desired.revision
@@ -266,11 +266,11 @@ export class PlannerState {
     const nowMs = this.#setup.ports.clock.now();
     for (const result of queryResults) {
       this.#builder.add(result, nowMs);
-      if (result.ask === "source") cache.noteReferenceRead(result.object, result.value);
-      if (result.ask === "object" && result.value.kind === "absent") {
+      if (result.type === "source") cache.noteReferenceRead(result.object, result.value);
+      if (result.type === "object" && result.value.kind === "absent") {
         cache.noteAbsent(result.object);
       }
-      if (result.ask === "manifest-at") this.#generated.noteEarlier(result.key, result.value);
+      if (result.type === "manifest-at") this.#generated.noteEarlier(result.key, result.value);
     }
     for (const key of slow) {
       this.#builder.hold(key);

@@ -59,9 +59,9 @@ export class QueryRunner {
   }
 
   /** @returns the results, and the objects whose request is slow. */
-  async answer(
+  async run(
     queries: readonly Query[],
-  ): Promise<{ readonly answers: readonly QueryResult[]; readonly slow: readonly ObjectKey[] }> {
+  ): Promise<{ readonly results: readonly QueryResult[]; readonly slow: readonly ObjectKey[] }> {
     const reads = ofType(queries, "object");
     const isBatch = !this.#parts.requests.isEnabled || reads.length > SINGLE_READS_MAX;
     const singles = [
@@ -86,11 +86,11 @@ export class QueryRunner {
         earlier.filter(({ ref }) => !held.has(objectKey(ref.id))),
         slow,
       ),
-      this.#queryOtherStacks(ofType(queries, "siblings"), slow),
+      this.#queryOtherStacks(ofType(queries, "other-stacks"), slow),
       this.#queryDependents(ofType(queries, "dependents"), slow),
     ]);
     return {
-      answers: [...unreachable, ...results.flat()].filter((each) => each !== undefined),
+      results: [...unreachable, ...results.flat()].filter((each) => each !== undefined),
       slow,
     };
   }
@@ -122,10 +122,10 @@ export class QueryRunner {
   ): Promise<readonly QueryResult[]> {
     const refs = queries.map(({ ref }) => ref);
     const observed = await this.#setup.ports.cluster.readMany(refs, async (ref) => {
-      const result = await runOne({ ask: "object", ref });
-      return result?.ask === "object" ? result.value : { kind: "unreadable", reason: SLOW_REASON };
+      const result = await runOne({ type: "object", ref });
+      return result?.type === "object" ? result.value : { kind: "unreadable", reason: SLOW_REASON };
     });
-    return [...observed].map(([object, value]) => ({ ask: "object", object, value }));
+    return [...observed].map(([object, value]) => ({ type: "object", object, value }));
   }
 
   async #queryGitWithTimeout(
@@ -150,7 +150,7 @@ export class QueryRunner {
       for (const [object, digest] of wanted) {
         const value = typeof found === "string" ? found : (found.get(object) ?? "lost");
         results.push({
-          ask: "manifest-at",
+          type: "manifest-at",
           object,
           key: manifestAtKey(object, commit, digest),
           value,
@@ -161,7 +161,7 @@ export class QueryRunner {
   }
 
   async #queryOtherStacks(
-    queries: readonly QueryOf<"siblings">[],
+    queries: readonly QueryOf<"other-stacks">[],
     slow: ObjectKey[],
   ): Promise<readonly QueryResult[]> {
     const { otherStacks, source } = this.#parts;
@@ -170,7 +170,7 @@ export class QueryRunner {
       waitMs: GIT_WAIT_MS,
       send: async () => {
         await otherStacks.refresh();
-        return queries.map(({ ask, ref }) => ({ ask, object: objectKey(ref.id) }));
+        return queries.map(({ type, ref }) => ({ type, object: objectKey(ref.id) }));
       },
       // A later commit may have moved the objects.
       keepsLateResult: () => source.desired?.revision === revision,
@@ -188,10 +188,11 @@ export class QueryRunner {
           this.#parts.state,
           queries.map(({ ref }) => ref.id),
         );
-        return [...found].map(([object, value]) => ({ ask: "dependents", object, value }));
+        return [...found].map(([object, value]) => ({ type: "dependents", object, value }));
       },
       // A late result may close the gate, but not open it.
-      keepsLateResult: (result) => result.ask === "dependents" && result.value.unseen.length > 0,
+      keepsLateResult: (result) =>
+        result.type === "dependents" && result.value.listFailed.length > 0,
     });
   }
 
@@ -232,23 +233,23 @@ export class QueryRunner {
   }
 }
 
-export function ofType<Type extends Query["ask"]>(
+export function ofType<Type extends Query["type"]>(
   queries: readonly Query[],
   ...types: readonly Type[]
 ): readonly QueryOf<Type>[] {
-  return queries.filter((each): each is QueryOf<Type> => types.some((type) => type === each.ask));
+  return queries.filter((each): each is QueryOf<Type> => types.some((type) => type === each.type));
 }
 
 /** The result for an object that already has a slow request. */
-function asUnreachable({ ask, ref, commit, digest }: QueryOf<"manifest-at">): QueryResult {
+function asUnreachable({ type, ref, commit, digest }: QueryOf<"manifest-at">): QueryResult {
   const object = objectKey(ref.id);
-  return { ask, object, key: manifestAtKey(object, commit, digest), value: "unreachable" };
+  return { type, object, key: manifestAtKey(object, commit, digest), value: "unreachable" };
 }
 
 function isSuccessfulRead(result: QueryResult): boolean {
-  if (result.ask === "pods") return result.value !== "unreadable";
-  if (result.ask === "source") return result.value.observation.kind !== "unreadable";
-  return result.ask === "object" && result.value.kind !== "unreadable";
+  if (result.type === "pods") return result.value !== "unreadable";
+  if (result.type === "source") return result.value.observation.kind !== "unreadable";
+  return result.type === "object" && result.value.kind !== "unreadable";
 }
 
 /** Unlike p-limit, this creates no promise for an item until its turn, and a first sync has thousands. */

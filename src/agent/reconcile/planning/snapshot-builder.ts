@@ -30,9 +30,9 @@ const MISSING_MS = { lost: 60_000, unreachable: 5_000 } as const;
 type KeyedParts = Pick<
   Snapshot,
   | "observations"
-  | "readings"
+  | "rollouts"
   | "freshlyRead"
-  | "heard"
+  | "stackChecks"
   | "dependents"
   | "earlier"
   | "dryRuns"
@@ -40,7 +40,7 @@ type KeyedParts = Pick<
   | "versions"
   | "pods"
   | "warnings"
-  | "memory"
+  | "history"
 >;
 
 /**
@@ -52,7 +52,7 @@ export class SnapshotBuilder {
   readonly #markChanged = (key: ObjectKey): void => {
     this.#changed.add(key);
   };
-  readonly memory = new HistoryStore(this.#markChanged);
+  readonly history = new HistoryStore(this.#markChanged);
   readonly #earlier = new QueryResults<EarlierManifest>(this.#markChanged);
   readonly #dryRuns = new QueryResults<DryRunResult>(this.#markChanged);
   readonly #probes = new QueryResults<ProbeResult>(this.#markChanged);
@@ -79,9 +79,9 @@ export class SnapshotBuilder {
   get parts(): KeyedParts {
     return {
       observations: this.#observations,
-      readings: this.#rolloutStatuses,
+      rollouts: this.#rolloutStatuses,
       freshlyRead: this.#fresh,
-      heard: this.#checked,
+      stackChecks: this.#checked,
       dependents: this.#dependents,
       earlier: this.#earlier.values,
       dryRuns: this.#dryRuns.values,
@@ -89,7 +89,7 @@ export class SnapshotBuilder {
       versions: this.#versions.values,
       pods: this.#pods,
       warnings: this.#warnings.values,
-      memory: this.memory.entries,
+      history: this.history.entries,
     };
   }
 
@@ -105,7 +105,7 @@ export class SnapshotBuilder {
     for (const results of this.#allResults) results.expire(nowMs, this.#held);
     for (const key of [...this.#overlaid, ...observed.changed]) {
       put(this.#observations, key, observed.observations.get(key));
-      put(this.#rolloutStatuses, key, observed.readings.get(key));
+      put(this.#rolloutStatuses, key, observed.rollouts.get(key));
       const checked = this.#checked.get(key);
       if (checked?.isFromThisPass === true)
         this.#checked.set(key, { ...checked, isFromThisPass: false });
@@ -135,13 +135,13 @@ export class SnapshotBuilder {
 
   add(result: QueryResult, nowMs: number): void {
     const { object } = result;
-    switch (result.ask) {
+    switch (result.type) {
       case "object":
         return this.#addRead(result);
       case "dependents":
         this.#dependents.set(object, result.value);
         break;
-      case "siblings":
+      case "other-stacks":
         this.#checked.set(object, { atMs: nowMs, isFromThisPass: true });
         break;
       case "pods":
@@ -166,7 +166,7 @@ export class SnapshotBuilder {
     this.#overlay(object);
   }
 
-  #addRead({ object, value, rollout }: Extract<QueryResult, { ask: "object" }>): void {
+  #addRead({ object, value, rollout }: Extract<QueryResult, { type: "object" }>): void {
     if (this.#held.has(object)) return;
     this.#observations.set(object, value);
     if (rollout !== undefined) this.#rolloutStatuses.set(object, rollout);
@@ -200,7 +200,7 @@ export class SnapshotBuilder {
 
 /** An accepted dry run and a rejected preflight are stored in the object's history instead. */
 function isCacheableRejection({ key, value }: KeyedResult<DryRunResult>): boolean {
-  return value.kind === "refused" && value.refusal.retry !== "after-wait" && !isPreflightKey(key);
+  return value.kind === "refused" && value.error.retry !== "after-wait" && !isPreflightKey(key);
 }
 
 /** A probe that leads to a delete must be fresh. */

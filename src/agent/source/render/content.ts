@@ -33,7 +33,7 @@ export interface Content {
   /** By file. An unchanged file gives the same array as before. */
   readonly objects: readonly (readonly ParsedManifest[])[];
   readonly problems: readonly Problem[];
-  readonly lints: readonly Warning[];
+  readonly warnings: readonly Warning[];
   readonly leftOut: readonly SkippedInput[];
   readonly decryptedValues: readonly string[];
   readonly retryAtMs: number | undefined;
@@ -47,7 +47,7 @@ export async function readContent(
 ): Promise<Content> {
   const markers = options.renderers.flatMap((renderer) => renderer.markers);
   const selected = await selectSource(commit, { ...options, markers });
-  const { parsed, rendered, lints } = await parseSelection(commit, selected, options, variables);
+  const { parsed, rendered, warnings } = await parseSelection(commit, selected, options, variables);
   const valid = parsed.filter((each) => each.ok);
   const leftOut = valid.flatMap(({ value }) => value.leftOut);
   // A broken symlink in a chart is found by both the selection and the renderer.
@@ -60,7 +60,7 @@ export async function readContent(
       ...parsed.filter((each) => !each.ok).flatMap(({ problems }) => problems),
       ...findNamedFileProblems(options.path, leftOut),
     ],
-    lints: [...selected.lints, ...lints, ...valid.flatMap(({ value }) => value.lints)],
+    warnings: [...selected.warnings, ...warnings, ...valid.flatMap(({ value }) => value.warnings)],
     leftOut: [...selected.unread, ...leftOut],
     decryptedValues: rendered.files.flatMap(({ secrets = [] }) => secrets),
     retryAtMs: rendered.retryAtMs,
@@ -76,7 +76,7 @@ async function parseSelection(
 ): Promise<{
   readonly parsed: readonly ParsedFile[];
   readonly rendered: Outputs;
-  readonly lints: readonly Warning[];
+  readonly warnings: readonly Warning[];
 }> {
   const { cache, conventions } = options;
   const slots = selection.plain.map((file) => ({
@@ -116,14 +116,14 @@ async function parseSelection(
   const applied = kept.filter(
     ({ read: cached }) => cached !== undefined && objectsOf(cached.parsed).length > 0,
   );
-  const lints = [
+  const warnings = [
     ...applied.flatMap(({ file, read: cached }) =>
       warnIfExcluded(file.path, cached?.hasSkipMarker === true, selection, conventions),
     ),
     ...selection.builds.flatMap(({ path }) => warnIfExcluded(path, false, selection, conventions)),
   ];
   const parsed = kept.flatMap(({ read: cached }) => cached?.parsed ?? []);
-  return { parsed: [...parsed, ...built], rendered, lints };
+  return { parsed: [...parsed, ...built], rendered, warnings };
 }
 
 function objectsOf(parsed: ParsedFile): readonly ParsedManifest[] {

@@ -49,7 +49,7 @@ interface SourceOptions {
 export interface SourceSelection extends Selection {
   /** The files that Flux would exclude. In a stack that follows Flux, they are not selected. */
   readonly fluxRules: ReadonlyMap<string, FluxRule>;
-  readonly lints: readonly Warning[];
+  readonly warnings: readonly Warning[];
 }
 
 /**
@@ -85,7 +85,7 @@ export async function selectSource(
     unread: [...selection.unread, ...unread.flat()],
     problems: [...selection.problems, ...overrides.flat()],
     fluxRules,
-    lints: isFlux ? await warnOfDefaultRules(own, fluxRules, options) : [],
+    warnings: isFlux ? await warnOfDefaultRules(own, fluxRules, options) : [],
   };
 }
 
@@ -135,16 +135,16 @@ async function warnOfDefaultRules(
   rules: ReadonlyMap<string, FluxRule>,
   options: SourceOptions,
 ): Promise<readonly Warning[]> {
-  const lints: Warning[] = [];
+  const warnings: Warning[] = [];
   for (const entry of own) {
     const { path } = entry;
     const rule = rules.get(path);
     if (rule === undefined || rule.where !== undefined || !isManifest(entry)) continue;
     if (entry.kind !== "file" || (await inspect({ path, entry }, options)).length === 0) continue;
     const what = `the file is skipped by ${describeFluxRule(rule)}; in ${SOURCE_IGNORE}, add "!${rule.pattern}" to apply it or "${rule.pattern}" to confirm`;
-    lints.push({ where: path, what });
+    warnings.push({ where: path, what });
   }
-  return lints;
+  return warnings;
 }
 
 /** For Argo CD, a chart or kustomization in a subfolder is a set of plain files, which the marker can hide. */

@@ -13,7 +13,7 @@ export interface DemoAgent {
 
 export function openDemoAgent(
   { stack, lease }: OpenedStack,
-  { feed, outside: context }: { readonly feed: StatusFeed; readonly outside: CommandContext },
+  { feed, context }: { readonly feed: StatusFeed; readonly context: CommandContext },
 ): DemoAgent {
   const stopping = new AbortController();
   const failure = new AbortController();

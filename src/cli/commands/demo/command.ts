@@ -76,7 +76,7 @@ async function runOnEmbeddedCluster(
   const { kubeconfig } = await context.openEmbedded(config);
   const [failure] = await withStacks({ config, stacks: [stack] }, context, async (opened) => {
     const feed = openStatusFeed();
-    const agent = openDemoAgent(opened, { feed, outside: context });
+    const agent = openDemoAgent(opened, { feed, context });
     const pause = pauseUntil(context.signal, opened.stack.setup.ports.clock);
     const narrator = openNarrator({
       print: context.stdout,

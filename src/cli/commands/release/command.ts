@@ -41,7 +41,7 @@ export async function releaseObjects(
   const opened = await context.openStack(loaded.config, first, {});
   try {
     await printContext(loaded.config, context);
-    const found = await findReleaseTarget(command.target, { loaded, opened, outside: context });
+    const found = await findReleaseTarget(command.target, { loaded, opened, context });
     if (!found.ok) return showValidationErrors(command, found.problems, context);
     const { objects, isUnknown } = await release(found.value, command, context);
     const stack = found.value.kind === "nothing" ? "" : found.value.stack.name;

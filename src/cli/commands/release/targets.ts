@@ -50,7 +50,7 @@ interface Lookup {
   readonly loaded: LoadedConfig;
   /** Any stack of the configuration: its connection to the cluster is used. */
   readonly opened: OpenedStack;
-  readonly outside: CommandContext;
+  readonly context: CommandContext;
 }
 
 /**
@@ -182,7 +182,7 @@ async function findAbsent(id: ObjectId, lookup: Lookup): Promise<Parsed<ReleaseT
   const { config } = lookup.loaded;
   const gone = { outcome: "gone", message: "not found in the cluster" } as const;
   const value = { kind: "nothing", id: objectKey(id), ...gone } as const;
-  const checked = await checkOutAll(config.stacks, config, lookup.outside);
+  const checked = await checkOutAll(config.stacks, config, lookup.context);
   const known: ObjectId[] = [];
   for (const [index, each] of checked.entries()) {
     const stack = config.stacks[index];
@@ -267,7 +267,7 @@ function findUnlabelledOwner(
 async function findInGit(
   released: Extract<ReleaseTarget, { readonly kind: "object" }>,
   config: StackConfig,
-  { loaded, outside: context }: Lookup,
+  { loaded, context }: Lookup,
 ): Promise<Parsed<ReleaseTarget>> {
   const [checked] = await checkOutAll([config], loaded.config, context);
   if (checked?.ok !== true) return { ok: false, problems: checked?.problems ?? [] };

@@ -53,14 +53,14 @@ function parseText<Value>(text: string, read: (cursor: Cursor) => Value): Parsed
     return { ok: false, what: `is longer than ${LENGTH_MAX} characters` };
   }
   const split = tokenize(text);
-  if ("strangeAt" in split) {
-    return { ok: false, what: `has invalid syntax at character ${split.strangeAt + 1}` };
+  if ("invalidAt" in split) {
+    return { ok: false, what: `has invalid syntax at character ${split.invalidAt + 1}` };
   }
   const cursor = openCursor(text, split.tokens);
   const value = read(cursor);
   if (isSymbol(peek(cursor), "=")) fail(cursor, "uses = instead of ==");
   if (peek(cursor) !== undefined) fail(cursor, "has an unexpected token");
-  return cursor.fault === undefined ? { ok: true, value } : { ok: false, what: cursor.fault };
+  return cursor.error === undefined ? { ok: true, value } : { ok: false, what: cursor.error };
 }
 
 function readOr(cursor: Cursor, depth: number): Expression {

@@ -18,14 +18,14 @@ const TOKEN =
  */
 export function tokenize(
   text: string,
-): { readonly tokens: readonly Token[] } | { readonly strangeAt: number } {
+): { readonly tokens: readonly Token[] } | { readonly invalidAt: number } {
   const tokens: Token[] = [];
   const pattern = new RegExp(TOKEN);
   const end = text.trimEnd().length;
   while (pattern.lastIndex < end) {
     const begin = pattern.lastIndex;
     const found = pattern.exec(text);
-    if (found === null) return { strangeAt: begin + leadingSpace(text.slice(begin)) };
+    if (found === null) return { invalidAt: begin + leadingSpace(text.slice(begin)) };
     tokens.push(tokenOf(found));
   }
   return { tokens };
@@ -56,11 +56,11 @@ export interface Cursor {
   /** Inside `any` or `all`, where paths start at a list item. */
   isInItem: boolean;
   /** The first error. Setting it moves the cursor to the end, so that parsing stops. */
-  fault: string | undefined;
+  error: string | undefined;
 }
 
 export function openCursor(text: string, tokens: readonly Token[]): Cursor {
-  return { text, tokens, at: 0, isInItem: false, fault: undefined };
+  return { text, tokens, at: 0, isInItem: false, error: undefined };
 }
 
 /** The next token, or `undefined` at the end. */
@@ -92,7 +92,7 @@ export function fail<Value>(cursor: Cursor, what: string, value: Value): Value;
 export function fail<Value>(cursor: Cursor, what: string, value?: Value): Value | undefined {
   const token = peek(cursor);
   const position = token === undefined ? "at the end" : `at character ${token.from + 1}`;
-  cursor.fault ??= `${what} ${position}`;
+  cursor.error ??= `${what} ${position}`;
   cursor.at = cursor.tokens.length;
   return value;
 }

@@ -31,7 +31,7 @@ export function findConflicts(yaml: LocatedYaml): readonly Problem[] {
     ...stacks.flatMap((stack, index) =>
       (["modes", "secrets.templates"] as const)
         .flatMap((list) => checkKindEntries(stack, index, list))
-        .flatMap(({ faults: errors }) => errors),
+        .flatMap(({ errors }) => errors),
     ),
     ...findPortConflicts(yaml.json),
     ...findWebhookConflicts(yaml.json),

@@ -7,7 +7,7 @@ interface KindEntry {
   readonly entry: Json;
   readonly kind: string;
   readonly path: readonly Step[];
-  readonly faults: readonly Conflict[];
+  readonly errors: readonly Conflict[];
 }
 
 /**
@@ -46,7 +46,7 @@ export function checkKindEntries(
     const what = `is already used by ${list}[${earlier}]`;
     const duplicate =
       earlier < position ? [conflictAt([...path, "kind"], what, "one entry for each kind")] : [];
-    return [{ entry, kind, path, faults: [...duplicate, ...findMissingGroup(kind, path)] }];
+    return [{ entry, kind, path, errors: [...duplicate, ...findMissingGroup(kind, path)] }];
   });
 }
 
@@ -63,12 +63,10 @@ function findMissingGroup(kind: string, path: readonly Step[]): readonly Conflic
 
 /** Finds `health` entries that pass the schema but are duplicated, empty or ineffective. */
 export function findHealthConflicts(stack: Json, index: number): readonly Conflict[] {
-  return checkKindEntries(stack, index, "health").flatMap(
-    ({ kind, path, entry, faults: errors }) => [
-      ...errors,
-      ...findEntryConflicts(entry, kind, path),
-    ],
-  );
+  return checkKindEntries(stack, index, "health").flatMap(({ kind, path, entry, errors }) => [
+    ...errors,
+    ...findEntryConflicts(entry, kind, path),
+  ]);
 }
 
 function findEntryConflicts(entry: Json, kind: string, path: readonly Step[]): readonly Conflict[] {

@@ -19,7 +19,7 @@ import { compareLocations, locateYaml } from "./locations.ts";
 /** A valid configuration and its warnings. */
 interface ParsedConfig {
   readonly config: AgentConfig;
-  readonly lints: readonly Warning[];
+  readonly warnings: readonly Warning[];
 }
 
 /**
@@ -40,7 +40,7 @@ export function parseConfig(text: string, file: string): Parsed<ParsedConfig> {
   if (!written.success || problems.length > 0) return { ok: false, problems };
   return {
     ok: true,
-    value: { config: normalise(written.data), lints: [] },
+    value: { config: normalise(written.data), warnings: [] },
   };
 }
 

@@ -30,20 +30,20 @@ export function editInBatch(
   progress: { readonly fulfilled: Set<DocumentEdit>; readonly budget: ParseBudget },
 ): ParsedSource {
   const changes = withoutOverlaps(edits.flatMap((edit) => splicedEditOf(state.open, edit) ?? []));
-  if (changes.length < 2 || progress.budget.left < 0) return state;
+  if (changes.length < 2 || progress.budget.remaining < 0) return state;
   const made = tryBatch(state, changes, progress.budget);
   if (made !== undefined) {
-    for (const { wish: edit } of changes) progress.fulfilled.add(edit);
+    for (const { edit } of changes) progress.fulfilled.add(edit);
     return made;
   }
   const middle = changes.length >> 1;
-  const tried = changes.map(({ wish: edit }) => edit);
+  const tried = changes.map(({ edit }) => edit);
   const half = editInBatch(state, tried.slice(0, middle), progress);
   return editInBatch(half, tried.slice(middle), progress);
 }
 
 interface SplicedEdit {
-  readonly wish: DocumentEdit;
+  readonly edit: DocumentEdit;
   readonly changes: readonly TextChange[];
   readonly splices: readonly Splice[];
 }
@@ -59,7 +59,7 @@ function splicedEditOf(open: OpenText, edit: DocumentEdit): SplicedEdit | undefi
   if (typeof found === "string" || isNearAnchor(open, document, found)) return undefined;
   const changes = splitChange(document.value, found);
   const splices = findDisjointSplices(open, document, changes);
-  return splices === undefined ? undefined : { wish: edit, changes, splices };
+  return splices === undefined ? undefined : { edit, changes, splices };
 }
 
 /** Whether there is an anchor, alias or merge key above or below the changed node. */
@@ -108,7 +108,7 @@ function tryBatch(
   );
   const made = openWithBudget(text, budget);
   if (made === undefined) return undefined;
-  const byDocument = groupBy(changes, ({ wish: edit }) => edit.document);
+  const byDocument = groupBy(changes, ({ edit }) => edit.document);
   const expected = open.documents.map(({ value }, document) =>
     withChanges(
       value,
@@ -133,13 +133,11 @@ function hasLiveValues(
 ): boolean {
   const changed = read.filter(({ body }, index) => !isJsonEqual(body, old[index]?.body ?? null));
   const targets = new Set(
-    changes.map(({ wish: { document, at } }) => JSON.stringify([document, at])),
+    changes.map(({ edit: { document, at } }) => JSON.stringify([document, at])),
   );
   return (
     haveSameIds(old, read) &&
     changed.length === targets.size &&
-    changes.every(({ wish: edit }) =>
-      changed.some(({ body }) => hasValueAt(body, edit.path, edit.live)),
-    )
+    changes.every(({ edit }) => changed.some(({ body }) => hasValueAt(body, edit.path, edit.live)))
   );
 }

@@ -48,10 +48,10 @@ export function findChange(
   edit: FieldEdit,
 ): TextChange | UnadoptedReason {
   const found = followPath(valueAt(document, ...at) ?? null, edit.path);
-  const [next] = found.left;
+  const [next] = found.unresolved;
   if (next !== undefined && !canContain(found.value, next)) return "unclear-path";
   const steps = [...at, ...found.steps];
-  return found.left.length === 0
+  return found.unresolved.length === 0
     ? changeExisting(found.value, steps, edit)
     : changeMissing(found, steps, edit);
 }
@@ -94,7 +94,7 @@ function isSameIgnoringControlKeys(value: Json, desired: Json): boolean {
 }
 
 function changeMissing(
-  { value, left }: FollowedPath,
+  { value, unresolved: left }: FollowedPath,
   steps: readonly Step[],
   edit: FieldEdit,
 ): TextChange | UnadoptedReason {

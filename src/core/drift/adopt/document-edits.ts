@@ -17,7 +17,7 @@ export interface ParsedTextFile {
 
 /** A field edit with the location of its manifest in the file. */
 interface LocatedEdit {
-  readonly wish: FieldEdit;
+  readonly edit: FieldEdit;
   readonly location: ManifestLocation;
 }
 
@@ -106,7 +106,7 @@ function editPart(
   const located = edits.flatMap((each): (DocumentEdit & { readonly each: LocatedEdit })[] => {
     const { line, column } = each.location;
     const position = locateManifest(open, { line: line - linesBefore, column });
-    return position === undefined ? [] : [{ ...each.wish, ...position, each }];
+    return position === undefined ? [] : [{ ...each.edit, ...position, each }];
   });
   const edited = editFile({ path, open, manifests }, located, budget);
   const outcomes = located.map((edit, index): [LocatedEdit, FileOutcome] => [

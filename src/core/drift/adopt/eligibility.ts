@@ -58,7 +58,7 @@ export function findComputed(
   pointer: string,
 ): "rendered" | "generated" | undefined {
   if (rendering === undefined) return undefined;
-  const { steps, left } = followPath(body, parsePath(pointer) ?? []);
+  const { steps, unresolved: left } = followPath(body, parsePath(pointer) ?? []);
   function overlaps(field: readonly Step[]): boolean {
     return field.every((step, depth) =>
       depth < steps.length ? step === steps[depth] : left.length === 0,

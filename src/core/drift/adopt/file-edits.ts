@@ -40,9 +40,9 @@ export function editFile(
       if (!isRetryable(outcomes[index])) continue;
       const others = edits.filter((_, other) => other !== index && isRetryable(outcomes[other]));
       const tried =
-        budget.left < 0
+        budget.remaining < 0
           ? "too-large"
-          : applyEdit(state, { wish: withoutBaseline(edit), others, budget });
+          : applyEdit(state, { edit: withoutBaseline(edit), others, budget });
       if (typeof tried === "string") {
         outcomes[index] = tried;
         continue;
@@ -116,13 +116,13 @@ function isApplied(open: OpenText, edit: DocumentEdit): boolean {
 }
 
 interface EditAttempt {
-  readonly wish: DocumentEdit;
+  readonly edit: DocumentEdit;
   readonly others: readonly DocumentEdit[];
   readonly budget: ParseBudget;
 }
 
 function applyEdit(state: ParsedSource, request: EditAttempt): ParsedSource | UnadoptedReason {
-  const { wish: edit, budget } = request;
+  const { edit, budget } = request;
   const document = state.open.documents[edit.document];
   if (document === undefined) return "no-manifest";
   const change = findChange(document.value, edit.at, edit);
@@ -176,7 +176,7 @@ function verifyEdit(
   made: OpenText,
   attempt: EditAttempt & { readonly change: TextChange },
 ): ParsedSource | UnadoptedReason {
-  const { wish: edit, change, budget } = attempt;
+  const { edit, change, budget } = attempt;
   const before = state.open.documents.map(({ value }) => value);
   const after = made.documents.map(({ value }) => value);
   const first = before.map((value, index) =>

@@ -9,7 +9,7 @@ import { type OpenText, openText } from "./text/document.ts";
  * time.
  */
 export interface ParseBudget {
-  left: number;
+  remaining: number;
 }
 
 /** The characters that may be parsed for one file, which takes a few seconds at most. */
@@ -24,7 +24,7 @@ export interface ParsedSource {
 
 /** Calls `openText` and charges the budget. */
 export function openWithBudget(text: string, budget: ParseBudget): OpenText | undefined {
-  budget.left -= text.length;
+  budget.remaining -= text.length;
   return openText(text);
 }
 
@@ -37,7 +37,7 @@ export function readManifests(
   text: string,
   budget: ParseBudget,
 ): readonly ParsedManifest[] | undefined {
-  budget.left -= text.length;
+  budget.remaining -= text.length;
   const parsed = parseFile({ path, text });
   return parsed.ok ? parsed.value.manifests : undefined;
 }

@@ -17,7 +17,7 @@ export interface FollowedPath {
   /** The value at `steps`. */
   readonly value: Json;
   /** The rest of the path, which does not exist in the value. */
-  readonly left: FieldPath;
+  readonly unresolved: FieldPath;
 }
 
 /**
@@ -29,11 +29,11 @@ export function followPath(value: Json, path: FieldPath): FollowedPath {
   let here = value;
   for (const [depth, element] of path.entries()) {
     const step = stepOf(here, element);
-    if (step === undefined) return { steps, value: here, left: path.slice(depth) };
+    if (step === undefined) return { steps, value: here, unresolved: path.slice(depth) };
     steps.push(step);
     here = valueAt(here, step) ?? null;
   }
-  return { steps, value: here, left: [] };
+  return { steps, value: here, unresolved: [] };
 }
 
 function stepOf(container: Json, element: PathElement): Step | undefined {
@@ -113,6 +113,6 @@ export function withoutControlKeys(value: Json): Json {
  * Whether a body has the live value at a path. If `live` is `undefined`, the path must be absent.
  */
 export function hasValueAt(body: Json, path: FieldPath, live: Json | undefined): boolean {
-  const { left, value } = followPath(body, path);
+  const { unresolved: left, value } = followPath(body, path);
   return left.length === 0 ? isJsonEqual(value, live) : live === undefined;
 }

@@ -26,7 +26,7 @@ const TEXT_MAX = 1024 * 1024;
 export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<D>): Adoption<D> {
   const manifests = new Map(request.manifests.map((each) => [objectKey(each.id), each]));
   const requests = request.drifts.map((drift) => driftEditOf(drift, request, manifests));
-  const driftEdits = requests.flatMap((each) => ("wish" in each ? [each] : []));
+  const driftEdits = requests.flatMap((each) => ("edit" in each ? [each] : []));
   const byFile = groupBy(driftEdits, ({ manifest }) => manifest.location.file);
   const files = new Map<string, string>();
   const edited = new Map<D, AdoptedDrift<D>>();
@@ -39,7 +39,7 @@ export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<
     }
     const done = editDriftsInFile(file, first, ofFile, request.budget);
     if (done.text !== first.text) files.set(file, done.text);
-    for (const result of done.answers) {
+    for (const result of done.results) {
       if ("reason" in result) refused.set(result.drift, result);
       else edited.set(result.drift, result);
     }
@@ -71,7 +71,7 @@ export function joinAdoptions<D extends AdoptableDrift>(
 interface DriftEdit<D extends AdoptableDrift> {
   readonly drift: D;
   readonly manifest: Manifest;
-  readonly wish: FieldEdit;
+  readonly edit: FieldEdit;
 }
 
 function driftEditOf<D extends AdoptableDrift>(
@@ -89,7 +89,7 @@ function driftEditOf<D extends AdoptableDrift>(
   const path = parsePath(drift.path);
   if (path === undefined) return refuse({ drift, manifest }, "unclear-path");
   const { live, desired } = drift;
-  return { drift, manifest, wish: { path, live, desired, isAddition: drift.class === "added" } };
+  return { drift, manifest, edit: { path, live, desired, isAddition: drift.class === "added" } };
 }
 
 function refuse<D extends AdoptableDrift>(
@@ -111,19 +111,19 @@ function editDriftsInFile<D extends AdoptableDrift>(
   first: ParsedTextFile,
   driftEdits: readonly DriftEdit<D>[],
   shared: ParseBudget | undefined,
-): { readonly text: string; readonly answers: readonly (AdoptedDrift<D> | UnadoptedDrift<D>)[] } {
+): { readonly text: string; readonly results: readonly (AdoptedDrift<D> | UnadoptedDrift<D>)[] } {
   const byName = groupBy(first.manifests, ({ id }) => nameOf(id));
   const located = driftEdits.map((each) => ({
     each,
     location: locationOf(each.manifest.id, byName),
   }));
-  const edits = located.flatMap(({ each: { wish: edit }, location: place }) =>
-    place === undefined ? [] : [{ wish: edit, location: place }],
+  const edits = located.flatMap(({ each: { edit }, location: place }) =>
+    place === undefined ? [] : [{ edit, location: place }],
   );
-  const allowance = Math.min(PARSE_BUDGET_MAX, shared?.left ?? PARSE_BUDGET_MAX);
-  const budget = { left: allowance };
+  const allowance = Math.min(PARSE_BUDGET_MAX, shared?.remaining ?? PARSE_BUDGET_MAX);
+  const budget = { remaining: allowance };
   const { text, outcomes } = editParts(file, first, { edits, budget });
-  if (shared !== undefined) shared.left -= allowance - budget.left;
+  if (shared !== undefined) shared.remaining -= allowance - budget.remaining;
   const left = [...outcomes];
   const answers = located.map(({ each, location: place }) => {
     const result = place === undefined ? undefined : left.shift();
@@ -133,7 +133,7 @@ function editDriftsInFile<D extends AdoptableDrift>(
       ? { drift: each.drift, file, line }
       : { drift: each.drift, reason: outcome, file, line };
   });
-  return { text, answers };
+  return { text, results: answers };
 }
 
 /** Returns `undefined` unless the file has exactly one matching object. */

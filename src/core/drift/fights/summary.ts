@@ -43,7 +43,7 @@ type FightState = "in-budget" | "contested" | "stopped" | "quiet" | "again" | "l
 export type UnenforcedPaths = ReadonlyMap<string, string>;
 
 interface SummaryOptions extends FightClock {
-  readonly left?: UnenforcedPaths;
+  readonly unenforced?: UnenforcedPaths;
 }
 
 /**
@@ -89,7 +89,7 @@ function listFight(entry: FightAtPath, at: SummaryOptions): ListedFight {
   const { path, fight } = entry;
   const { managers, count, firstMs, lastMs } = fight;
   const common = { path, managers, count, firstMs, lastMs, left: undefined };
-  const left = at.left?.get("") ?? at.left?.get(path);
+  const left = at.unenforced?.get("") ?? at.unenforced?.get(path);
   if (left !== undefined) return { ...common, ...NOT_CONTESTED, state: "left", left };
   if (!isContested(fight, at))
     return { ...common, ...NOT_CONTESTED, state: uncontestedState(fight) };

@@ -71,8 +71,8 @@ function removeOwnEntries({ live, managers, time }: ReleaseInput): readonly Oper
   const others = list.filter(
     (raw) => !own.includes(raw) && !markers.some((marker) => marker.raw === raw),
   );
-  const mark = renderReleaseMarker(textAt(own[0], "apiVersion") ?? "", time);
-  return [{ op: "replace", path: "/metadata/managedFields", value: [...others, mark] }];
+  const releaseMarker = renderReleaseMarker(textAt(own[0], "apiVersion") ?? "", time);
+  return [{ op: "replace", path: "/metadata/managedFields", value: [...others, releaseMarker] }];
 }
 
 function isOwn(raw: Json, managers: readonly string[]): boolean {

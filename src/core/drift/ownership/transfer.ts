@@ -53,7 +53,7 @@ interface TransferInput {
   /** Paths to remove from Lockstep's entry, so that an apply that omits them keeps their values. */
   readonly releases?: FieldSet;
   /** The object at each entry's API version. Without it, entries of other versions are skipped. */
-  readonly readings?: ObjectByVersion;
+  readonly byVersion?: ObjectByVersion;
 }
 
 /** One operation of the JSON patch that transfers ownership. */
@@ -66,7 +66,7 @@ export interface TransferPlan {
    * The moves that were skipped in whole or in part, because the entry is gone or a path differs
    * between API versions.
    */
-  readonly left: readonly Move[];
+  readonly skipped: readonly Move[];
 }
 
 /**
@@ -83,14 +83,17 @@ export function planTransfer(input: TransferInput): TransferPlan {
   const [doable, left] = partitionMoves(input, entries);
   // An unparsable entry may be Lockstep's own, and adding a second one would replace it.
   const isBlocked = entries.length === 0 || (own === undefined && undecodable > 0);
-  if (isBlocked) return { patch: [], left: input.moves };
+  if (isBlocked) return { patch: [], skipped: input.moves };
 
   const remainders = remaindersOf(entries, pathsByIdentity(doable), input.live);
   const gained = unionAll([input.claims ?? EMPTY_SET, ...remainders.map((each) => each.gained)]);
   const ownRaw = changeOwn(own, gained, input);
-  if (ownRaw === undefined) return { patch: [], left };
+  if (ownRaw === undefined) return { patch: [], skipped: left };
   const list = replaceEntries(input.live, [...remainders, { raw: own?.raw, changed: ownRaw }]);
-  return { patch: guardedPatch(input.live, own === undefined ? [ownRaw, ...list] : list), left };
+  return {
+    patch: guardedPatch(input.live, own === undefined ? [ownRaw, ...list] : list),
+    skipped: left,
+  };
 }
 
 /** Splits the moves into those that are possible on this object and those that are not. */
@@ -99,8 +102,8 @@ function partitionMoves(
   entries: readonly ManagerEntry[],
 ): readonly [readonly Move[], readonly Move[]] {
   const own = entries.find((entry) => isOwnEntry(entry, input.manager));
-  const { readings = new Map() } = input;
-  const to = { apiVersion: versionOfOwn(own, input), readings };
+  const { byVersion = new Map() } = input;
+  const to = { apiVersion: versionOfOwn(own, input), byVersion };
   const present = new Set(entries.map(identityOf));
   const rebased = input.moves.map((move) => {
     const { entry } = move;
@@ -223,11 +226,11 @@ export type ObjectByVersion = ReadonlyMap<string, JsonObject>;
 export function rebasePaths(
   entry: ManagerEntry,
   paths: FieldSet,
-  to: { readonly apiVersion: string; readonly readings: ObjectByVersion },
+  to: { readonly apiVersion: string; readonly byVersion: ObjectByVersion },
 ): FieldSet {
   if (entry.apiVersion === to.apiVersion) return paths;
-  const source = to.readings.get(entry.apiVersion);
-  const target = to.readings.get(to.apiVersion);
+  const source = to.byVersion.get(entry.apiVersion);
+  const target = to.byVersion.get(to.apiVersion);
   if (source === undefined || target === undefined) return EMPTY_SET;
   return filterSet(paths, (path) => {
     const [left, right] = [resolvePath(source, path), resolvePath(target, path)];

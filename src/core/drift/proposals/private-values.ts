@@ -39,7 +39,7 @@ export class PrivateValues {
     const computed = manifest && findComputed(manifest, path);
     const contained = this.#variables.filter((value) => texts.some((text) => text.includes(value)));
     if (computed !== undefined || contained.length === 0) return computed;
-    const { left, value } = followPath(manifest?.body ?? null, parsePath(path) ?? []);
+    const { unresolved: left, value } = followPath(manifest?.body ?? null, parsePath(path) ?? []);
     const inGit = left.length === 0 ? textsOf(value) : [];
     return contained.every((each) => inGit.some((text) => text.includes(each)))
       ? undefined

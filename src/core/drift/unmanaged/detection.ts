@@ -31,7 +31,7 @@ export interface UnmanagedPathInputs {
   /** The autoscalers in Git and in the cluster, by target. See `indexAutoscalers`. */
   readonly autoscalers: ReadonlyMap<ObjectKey, readonly Scaler[]>;
   /** Namespaces in which live autoscalers cannot be listed, with the reason. */
-  readonly unlisted: ReadonlyMap<string, string>;
+  readonly listFailed: ReadonlyMap<string, string>;
   readonly ignore: readonly IgnoreRule[];
   readonly nowMs: number;
   /** The `specReplicasPath` of each CRD's scale subresource, as a pointer, by `Kind.group`. */
@@ -91,7 +91,7 @@ export function findUnmanagedPaths(
 ): UnmanagedPaths {
   const rules = inputs.ignore.filter((rule) => appliesTo(rule, object.id, inputs.nowMs));
   const scalers = inputs.autoscalers.get(objectKey(object.id)) ?? [];
-  const isUnlisted = inputs.unlisted.has(object.id.namespace);
+  const isUnlisted = inputs.listFailed.has(object.id.namespace);
   const injected = [
     ...findInjectedPaths(object.id, object.body),
     ...findFilledPlaceholders(object, inputs.ownership),
@@ -145,7 +145,7 @@ function findScaled(
   const scales = entries.filter(({ subresource }) => subresource === "scale");
   const [written = REPLICAS] = scales.flatMap(({ fields }) => leavesOf(fields).map(formatPath));
   // If the CRD is unreadable, only a scale entry shows the path. The server records none for a field without an owner.
-  const kind = replicasPath === undefined && written !== REPLICAS ? "copied" : "place";
+  const kind = replicasPath === undefined && written !== REPLICAS ? "copied" : "path";
   const replicas = { kind, path: replicasPath ?? written, by: "controller" } as const;
   // If autoscalers cannot be listed, a write by their controller shows that there is one.
   if (isUnlisted && scalers.length === 0 && scales.some(({ manager }) => manager === HPA_MANAGER)) {
@@ -179,7 +179,7 @@ function ignoredBy(rule: IgnoreRule, entries: readonly ManagerEntry[]): readonly
         const text = formatPath(each);
         if (!matchesPattern(path, text)) return [];
         const node = nodeAt(fields, each);
-        const kind = node !== undefined && isLeaf(node) ? "place" : "member";
+        const kind = node !== undefined && isLeaf(node) ? "path" : "member";
         return [{ kind, path: text, ...by }];
       }),
     );

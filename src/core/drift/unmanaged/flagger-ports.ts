@@ -29,5 +29,5 @@ export function findReplacedPorts(
   });
   if (!isReplaced) return [];
   const advice = "give the Service the ports of its Canary";
-  return [{ kind: "place", path: formatPath(PORTS), by: "controller", holder: "Flagger", advice }];
+  return [{ kind: "path", path: formatPath(PORTS), by: "controller", holder: "Flagger", advice }];
 }

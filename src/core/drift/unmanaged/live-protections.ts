@@ -45,7 +45,7 @@ export function findProtectedPaths(
     if (rules.revertPaths?.some((pattern) => matchesPattern(pattern, path)) === true) return [];
     const holder = `a protection on the live object`;
     const advice = "add the protection to the manifest, or remove it from the object";
-    return [{ kind: "place", path, by: "controller", holder, advice }];
+    return [{ kind: "path", path, by: "controller", holder, advice }];
   });
 }
 

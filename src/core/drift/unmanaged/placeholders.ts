@@ -47,7 +47,7 @@ export function findFilledPlaceholders(
       if (!matchesPattern(pattern, path) || !mayInfer(entry, path, rules)) return [];
       const wanted = resolvePath(body, leaf);
       if (wanted.kind === "missing" || !isPlaceholder(wanted.value)) return [];
-      return [{ kind: "place", path, by: "controller", holder: "a program", isPlaceholder: true }];
+      return [{ kind: "path", path, by: "controller", holder: "a program", isPlaceholder: true }];
     }),
   );
 }

@@ -21,7 +21,7 @@ export interface UnmanagedValue {
 }
 
 export interface Replacement {
-  readonly released: readonly UnmanagedPath[];
+  readonly unmanaged: readonly UnmanagedPath[];
   /** The object's merge shape, which provides the keys of its list items. */
   readonly shape: MergeShape | undefined;
   /** Returns the replacement for an unmanaged value, or `undefined` to omit it. */
@@ -34,9 +34,9 @@ export interface Replacement {
  */
 export function replaceUnmanaged(
   body: JsonObject,
-  { released, shape, choose }: Replacement,
+  { unmanaged, shape, choose }: Replacement,
 ): { readonly body: JsonObject; readonly places: readonly UnmanagedValue[] } {
-  const trails = released
+  const trails = unmanaged
     .filter(({ kind }) => kind !== "member")
     .map((by) => ({ by, rest: escapedSegments(by.path) }));
   const places: UnmanagedValue[] = [];
@@ -45,7 +45,7 @@ export function replaceUnmanaged(
     const isLive = shape === undefined || cursor.shape !== undefined;
     return isLive && !isBuiltInKind(body) && formatPath(cursor.path.slice(0, 1)) !== "/metadata";
   }
-  const walk: Walk = { places, choose, released, keepsEmpty };
+  const walk: Walk = { places, choose, unmanaged, keepsEmpty };
   const replaced = replaceFields(body, { path: [], trails, shape, keys: NO_KEYS }, walk);
   return { body: replaced ?? {}, places };
 }
@@ -54,7 +54,7 @@ interface Walk {
   readonly keepsEmpty: (cursor: Cursor) => boolean;
   readonly places: UnmanagedValue[];
   readonly choose: Replacement["choose"];
-  readonly released: readonly UnmanagedPath[];
+  readonly unmanaged: readonly UnmanagedPath[];
 }
 
 /** An unmanaged path, with the segments that are still to be matched. */
@@ -76,7 +76,7 @@ const NO_KEYS: ReadonlyMap<string, Json> = new Map();
 function replaceAt(value: Json, cursor: Cursor, walk: Walk): Json | undefined {
   if (cursor.trails.length === 0) return value;
   const isHere = cursor.trails.some(({ rest }) => rest.length === 0);
-  const by = isHere ? findUnmanaged(walk.released, formatPath(cursor.path)) : undefined;
+  const by = isHere ? findUnmanaged(walk.unmanaged, formatPath(cursor.path)) : undefined;
   if (by !== undefined) {
     walk.places.push({ path: cursor.path, value, by });
     return walk.choose(cursor.path);
@@ -124,7 +124,7 @@ function stepInto(cursor: Cursor, element: PathElement): Cursor {
 function advance({ by, rest }: PartialMatch, segment: string): readonly PartialMatch[] {
   const [first, ...others] = rest;
   if (first === undefined) return [];
-  const isMatch = by.kind === "place" ? first === segment : matchesSegment(first, segment);
+  const isMatch = by.kind === "path" ? first === segment : matchesSegment(first, segment);
   return isMatch ? [{ by, rest: others }] : [];
 }
 

@@ -12,11 +12,11 @@ import type { ManagerPattern } from "../ownership/rules/field-managers.ts";
 export interface UnmanagedPath {
   /**
    * - `pattern`: a pattern for `matchesPattern`.
-   * - `place`: an exact path from `formatPath`, with everything below it.
+   * - `path`: an exact path from `formatPath`, with everything below it.
    * - `member`: an exact path without its children. It is not drift, but is still applied.
    * - `copied`: a pattern that an apply cannot omit, so the apply repeats its live value.
    */
-  readonly kind: "pattern" | "place" | "member" | "copied";
+  readonly kind: "pattern" | "path" | "member" | "copied";
   readonly path: string;
   /**
    * Whether a controller sets the path, or an `ignore` rule covers it. Only ignored paths have
@@ -63,7 +63,7 @@ const CONTROL_PATHS: ReadonlySet<string> = new Set(
 
 function covers({ kind, path }: UnmanagedPath, text: string): boolean {
   if (kind === "pattern" || kind === "copied") return matchesPattern(path, text);
-  return kind === "place" ? isAtOrBelow(path, text) : text === path;
+  return kind === "path" ? isAtOrBelow(path, text) : text === path;
 }
 
 /** Explains why a path is unmanaged, such as `released by a rule (ignore /data/*)`. */

@@ -40,10 +40,10 @@ export function warnOfUnmanagedPaths(
 
 /** Warns about namespaces whose autoscalers cannot be listed. */
 export function warnOfUnlistedAutoscalers(
-  unlisted: ReadonlyMap<string, string>,
+  listFailed: ReadonlyMap<string, string>,
 ): readonly Warning[] {
   const kind = kindKey(AUTOSCALERS.horizontal);
-  return [...unlisted].map(([namespace, reason]) => ({
+  return [...listFailed].map(([namespace, reason]) => ({
     where: `${kind}/${namespace}`,
     what: `cannot list autoscalers (${reason}): unless the autoscaler is in Git, replicas are preserved only where kube-controller-manager scaled them`,
   }));
@@ -61,11 +61,11 @@ export function warnOfAutoscaledReplicas(
     manifests.map(({ body }) => body),
     configured,
   );
-  const inputs = { autoscalers, unlisted: new Map<string, string>(), ignore: [], nowMs: 0 };
+  const inputs = { autoscalers, listFailed: new Map<string, string>(), ignore: [], nowMs: 0 };
   return manifests.flatMap((manifest) => {
     const { id, body } = manifest;
-    const released = findUnmanagedPaths({ id, body, live: undefined }, inputs);
-    const replacement = { released: released.paths, shape: undefined, choose: () => undefined };
-    return warnOfUnmanagedPaths(manifest, released, replaceUnmanaged(body, replacement).places);
+    const unmanaged = findUnmanagedPaths({ id, body, live: undefined }, inputs);
+    const replacement = { unmanaged: unmanaged.paths, shape: undefined, choose: () => undefined };
+    return warnOfUnmanagedPaths(manifest, unmanaged, replaceUnmanaged(body, replacement).places);
   });
 }

@@ -21,7 +21,7 @@ interface Expansion {
   readonly manifests: readonly Manifest[];
   /** Objects with Argo CD's `Skip`. */
   readonly skipped: ReadonlySet<ObjectKey>;
-  readonly lints: readonly Warning[];
+  readonly warnings: readonly Warning[];
   readonly problems: readonly Problem[];
 }
 
@@ -38,7 +38,7 @@ export function expandHooks(written: readonly Manifest[]): Expansion {
   return {
     manifests,
     skipped: new Set(skipped.map(({ id }) => objectKey(id))),
-    lints: skipped.map((each) => ({
+    warnings: skipped.map((each) => ({
       where: formatLocation(each.location),
       what: describeExclusion(each.body),
     })),

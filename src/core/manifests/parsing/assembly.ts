@@ -48,7 +48,7 @@ export interface AssembledManifests {
   readonly definedScopes: Scopes;
   readonly skipped: ReadonlySet<ObjectKey>;
   readonly manifests: readonly Manifest[];
-  readonly lints: readonly Warning[];
+  readonly warnings: readonly Warning[];
 }
 
 /**
@@ -94,7 +94,7 @@ export function assembleManifests(
       manifests: sortedByKey(manifests),
       skipped,
       definedScopes,
-      lints: [...namespaced, hooks].flatMap(({ lints }) => lints),
+      warnings: [...namespaced, hooks].flatMap(({ warnings }) => warnings),
     },
   };
 }
@@ -123,15 +123,15 @@ function withNamespace(
   written: ParsedManifest,
   scopeOf: ScopeOf,
   defaultNamespace: string,
-): { readonly manifest: Manifest; readonly lints: readonly Warning[] } {
+): { readonly manifest: Manifest; readonly warnings: readonly Warning[] } {
   const { id, body } = written;
   const { namespace: _, ...metadata } = objectAt(body, "metadata") ?? {};
   if (scopeOf(id) === "cluster") {
     const manifest = { ...written, id: { ...id, namespace: "" }, body: { ...body, metadata } };
-    if (id.namespace === "") return { manifest, lints: [] };
+    if (id.namespace === "") return { manifest, warnings: [] };
     const topic = `is cluster-scoped; namespace ${quoted(id.namespace)} is ignored`;
     const what = `${objectKey(manifest.id)} ${topic}`;
-    return { manifest, lints: [{ where: formatLocation(written.location), what, topic }] };
+    return { manifest, warnings: [{ where: formatLocation(written.location), what, topic }] };
   }
   const namespace = id.namespace === "" ? defaultNamespace : id.namespace;
   return {
@@ -140,7 +140,7 @@ function withNamespace(
       id: { ...id, namespace },
       body: { ...body, metadata: { ...metadata, namespace } },
     },
-    lints: [],
+    warnings: [],
   };
 }
 

@@ -85,12 +85,15 @@ function mergeResults(results: readonly DocumentResult[], path: string): ParsedF
   if (results.every((result) => result.isNonObject)) {
     return skipFile(unread ?? { where: path, fault: null });
   }
-  const lints = results.flatMap((result) => result.lints);
-  return { ok: true, value: { manifests, lints, leftOut: unread === undefined ? [] : [unread] } };
+  const warnings = results.flatMap((result) => result.warnings);
+  return {
+    ok: true,
+    value: { manifests, warnings, leftOut: unread === undefined ? [] : [unread] },
+  };
 }
 
 function skipFile(file: SkippedInput): ParsedFile {
-  return { ok: true, value: { manifests: [], lints: [], leftOut: [file] } };
+  return { ok: true, value: { manifests: [], warnings: [], leftOut: [file] } };
 }
 
 /**
@@ -109,7 +112,7 @@ interface DocumentResult extends ParsedObjects {
   readonly fault?: SkippedInput;
 }
 
-const NON_OBJECT: DocumentResult = { manifests: [], lints: [], problems: [], isNonObject: true };
+const NON_OBJECT: DocumentResult = { manifests: [], warnings: [], problems: [], isNonObject: true };
 
 function findForbidden(text: string): YamlProblem | undefined {
   const found = FORBIDDEN.exec(text);
@@ -146,7 +149,7 @@ function readDocument(
     objects.problems.length > 0 ? pasted.map((each) => problemOf(each, file, value)) : [];
   return {
     ...objects,
-    lints: [...documentWarnings(document, file), ...objects.lints],
+    warnings: [...documentWarnings(document, file), ...objects.warnings],
     // Invalid values were replaced with null, which could cause misleading errors later.
     manifests: problems.length === 0 ? objects.manifests : [],
     problems: [...problems, ...(causes.length > 0 ? causes : objects.problems)],
@@ -194,7 +197,7 @@ function readNonObject({ value, positionOf }: YamlDocument, file: SourceFile): D
   if (fault !== undefined) return { ...NON_OBJECT, fault: { where, fault } };
   return {
     ...NON_OBJECT,
-    lints: [{ where, what: "skipped a document that is not a Kubernetes object" }],
+    warnings: [{ where, what: "skipped a document that is not a Kubernetes object" }],
   };
 }
 

@@ -18,7 +18,7 @@ import { groupOf } from "../../model/object/object-id.ts";
 /** A manifest without server-set fields, and the warnings and errors from stripping it. */
 interface StrippedManifest {
   readonly body: JsonObject;
-  readonly lints: readonly PathWarning[];
+  readonly warnings: readonly PathWarning[];
   readonly problems: readonly PathProblem[];
 }
 
@@ -90,7 +90,7 @@ export function stripManifest(body: JsonObject): StrippedManifest {
   const fields = SERVER_FIELDS.filter((path) => valueAt(body, ...path) !== undefined);
   const strippedKeys = findStrippedKeys(body);
   const bare = withoutKeys(fields.reduce(without, body), strippedKeys);
-  const lints = [
+  const warnings = [
     ...fields
       .filter((path) => !isZeroValue(valueAt(body, ...path) ?? null))
       .map((path) => ({ path, what: `${pathText(path)} is set by the server and is ignored` })),
@@ -102,10 +102,10 @@ export function stripManifest(body: JsonObject): StrippedManifest {
     ...findMarkWarnings(bare),
   ];
   if (!isSecret(bare) || bare["stringData"] === undefined) {
-    return { body: bare, lints, problems: [] };
+    return { body: bare, warnings, problems: [] };
   }
   const secret = withMergedStringData(bare);
-  return { ...secret, lints: [...lints, ...secret.lints] };
+  return { ...secret, warnings: [...warnings, ...secret.warnings] };
 }
 
 /** What generators written in Go print for an unset field: `creationTimestamp: null`, `status: {loadBalancer: {}}`. */
@@ -201,7 +201,7 @@ function withMergedStringData(secret: JsonObject): StrippedManifest {
     ...(isJsonObject(written) ? [] : [notMap("stringData")]),
   ];
   if (!isJsonObject(data) || !isJsonObject(written)) {
-    return { body: bare, lints: [], problems: wrong };
+    return { body: bare, warnings: [], problems: wrong };
   }
   const problems = Object.entries(written)
     .filter(([, value]) => value !== null && typeof value !== "string")
@@ -210,7 +210,7 @@ function withMergedStringData(secret: JsonObject): StrippedManifest {
       what: `${pathText(["stringData", key])} is not a string`,
       expected: "quotes around the value",
     }));
-  const lints = Object.keys(written)
+  const warnings = Object.keys(written)
     .filter((key) => Object.hasOwn(data, key))
     .map((key) => ({
       path: ["stringData", key],
@@ -219,7 +219,7 @@ function withMergedStringData(secret: JsonObject): StrippedManifest {
   const encoded = Object.fromEntries(
     Object.entries(written).map(([key, value]) => [key, base64Of(textOf(value))]),
   );
-  return { body: { ...bare, data: { ...data, ...encoded } }, lints, problems };
+  return { body: { ...bare, data: { ...data, ...encoded } }, warnings, problems };
 }
 
 function notMap(field: string): PathProblem {

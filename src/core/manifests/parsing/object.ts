@@ -29,7 +29,7 @@ import { type PathProblem, stripManifest } from "./normalization.ts";
 /** The objects of one document, with its warnings and errors. */
 export interface ParsedObjects {
   readonly manifests: readonly ParsedManifest[];
-  readonly lints: readonly Warning[];
+  readonly warnings: readonly Warning[];
   readonly problems: readonly Problem[];
 }
 
@@ -43,7 +43,7 @@ interface ParseContext {
   readonly positionOf: (steps: readonly Step[]) => TextPosition;
 }
 
-const NOTHING: ParsedObjects = { manifests: [], lints: [], problems: [] };
+const NOTHING: ParsedObjects = { manifests: [], warnings: [], problems: [] };
 
 /** Whether a document is meant to be a Kubernetes object. Only those are validated. */
 export function isObjectLike(value: Json): value is JsonObject {
@@ -110,7 +110,7 @@ function parseCorrected(value: JsonObject, context: ParseContext): ParsedObjects
   const parsed = items.map((item, index) => parseItem(item, value, itemContext(context, index)));
   return {
     manifests: parsed.flatMap((each) => each.manifests),
-    lints: parsed.flatMap((each) => each.lints),
+    warnings: parsed.flatMap((each) => each.warnings),
     problems: parsed.flatMap((each) => each.problems),
   };
 }
@@ -144,13 +144,7 @@ function parseSubstituted(written: JsonObject, context: ParseContext): ParsedObj
   if (context.variables === undefined || findExclusion(written) !== undefined) {
     return parseSingle(written, context);
   }
-  const {
-    value,
-    faults: errors,
-    warnings,
-    isChanged,
-    usesSecret,
-  } = substitute(written, context.variables);
+  const { value, errors, warnings, isChanged, usesSecret } = substitute(written, context.variables);
   const problems = errors.map(({ path, ...error }) => ({
     where: whereOf(context, path),
     ...error,
@@ -163,11 +157,11 @@ function parseSubstituted(written: JsonObject, context: ParseContext): ParsedObj
     isSensitive: usesSecret,
     substituted: findSubstituted(written, value),
   };
-  const lints = warnings.map(({ path, what }) => ({ where: whereOf(context, path), what }));
+  const located = warnings.map(({ path, what }) => ({ where: whereOf(context, path), what }));
   return {
     ...parsed,
     manifests: parsed.manifests.map((each) => ({ ...each, rendering })),
-    lints: [...parsed.lints, ...lints],
+    warnings: [...parsed.warnings, ...located],
   };
 }
 
@@ -176,11 +170,11 @@ function parseSingle(value: JsonObject, context: ParseContext): ParsedObjects {
   if (exclusion !== undefined) {
     // A test Pod's random name would change the stored status on every render.
     const where = context.isBuilt === true ? context.file : whereOf(context, []);
-    return { ...NOTHING, lints: [{ where, what: exclusion }] };
+    return { ...NOTHING, warnings: [{ where, what: exclusion }] };
   }
   if (isLocal(value)) {
     const what = "skipped an object annotated with config.kubernetes.io/local-config";
-    return { ...NOTHING, lints: [{ where: whereOf(context, []), what }] };
+    return { ...NOTHING, warnings: [{ where: whereOf(context, []), what }] };
   }
   const encrypted = findCiphertext(value);
   if (encrypted !== undefined) {
@@ -198,7 +192,7 @@ function parseSingle(value: JsonObject, context: ParseContext): ParsedObjects {
   const id = { ...idOf(value), name };
   return {
     manifests: [{ id, apiVersion, body: stripped.body, location: locationOf(context, []) }],
-    lints: stripped.lints.map(({ path, what }) => ({ where: whereOf(context, path), what })),
+    warnings: stripped.warnings.map(({ path, what }) => ({ where: whereOf(context, path), what })),
     problems: [],
   };
 }

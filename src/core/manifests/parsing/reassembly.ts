@@ -50,8 +50,8 @@ function assembleAlone(
     : undefined;
 }
 
-function outlineOf({ manifests, lints, skipped }: AssembledManifests): string {
-  return JSON.stringify([manifests.map(({ id, hook }) => [id, hook]), lints, [...skipped]]);
+function outlineOf({ manifests, warnings, skipped }: AssembledManifests): string {
+  return JSON.stringify([manifests.map(({ id, hook }) => [id, hook]), warnings, [...skipped]]);
 }
 
 /**

@@ -160,7 +160,7 @@ function mapValue(map: YAMLMap, path: Path | undefined, walk: WalkState): JsonOb
     if (isMergeKey(key)) {
       const at = { node: key, path, walk };
       const candidates = readMergedMaps(value, at);
-      if (candidates.some((source) => Object.keys(source).some((name) => merged.has(name)))) {
+      if (candidates.some((candidate) => Object.keys(candidate).some((name) => merged.has(name)))) {
         const what = "two merge keys set the same key";
         report(
           walk,
@@ -168,7 +168,7 @@ function mapValue(map: YAMLMap, path: Path | undefined, walk: WalkState): JsonOb
           withPathPrefix(path, { what, expected: "one merge key, as in `<<: [*one, *two]`" }),
         );
       }
-      for (const source of candidates) addMerged(source, { members, merged }, at);
+      for (const candidate of candidates) addMerged(candidate, { members, merged }, at);
       continue;
     }
     const name = keyOf(key, path, walk);

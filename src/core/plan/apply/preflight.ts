@@ -25,7 +25,7 @@ export type PreflightDecision = {
 } & (
   | { readonly kind: "passed" | "later" }
   | { readonly kind: "asking"; readonly queries: readonly Query[] }
-  | { readonly kind: "refused"; readonly refusal: WriteError }
+  | { readonly kind: "refused"; readonly error: WriteError }
 );
 
 /** Origins of the edges to objects without which the API server rejects this one. */
@@ -81,21 +81,21 @@ function decideFirstDryRun(input: PreflightInput, context: PlanContext): Preflig
 function findDryRunOutcome(input: PreflightInput, context: PlanContext): PreflightDecision {
   const { item, write, drift } = input;
   const key = preflightKey(item.key, write.desired.hash);
-  const answer = context.snapshot.dryRuns.get(key);
-  if (answer === undefined) {
+  const result = context.snapshot.dryRuns.get(key);
+  if (result === undefined) {
     const desired = { ...write.desired, ...withoutAllowedPaths(write.desired, item, drift) };
     const body = dryRunBody(item, desired);
     return {
       kind: "asking",
-      queries: [{ ask: "dry-run", ref: item.ref, key, body }],
+      queries: [{ type: "dry-run", ref: item.ref, key, body }],
       nextHistory: undefined,
     };
   }
-  const outcome = outcomeOf(answer, () => hasTransfer(input, context));
-  const learned = { desiredHash: write.desired.hash, outcome };
+  const outcome = outcomeOf(result, () => hasTransfer(input, context));
+  const nextHistory = { desiredHash: write.desired.hash, outcome };
   return typeof outcome === "string"
-    ? { kind: "passed", nextHistory: learned }
-    : { kind: "refused", refusal: outcome, nextHistory: learned };
+    ? { kind: "passed", nextHistory }
+    : { kind: "refused", error: outcome, nextHistory };
 }
 
 /**
@@ -104,13 +104,13 @@ function findDryRunOutcome(input: PreflightInput, context: PlanContext): Preflig
  * field is always conclusive.
  */
 function outcomeOf(
-  answer: DryRunResult,
+  result: DryRunResult,
   hasMoves: () => boolean,
 ): "passed" | "unverified" | WriteError {
-  if (answer.kind === "accepted") return "passed";
-  const { code } = answer.refusal;
+  if (result.kind === "accepted") return "passed";
+  const { code } = result.error;
   const isInconclusive = code === "webhook-failed" || (code !== "immutable" && hasMoves());
-  return isInconclusive ? "unverified" : answer.refusal;
+  return isInconclusive ? "unverified" : result.error;
 }
 
 function hasTransfer({ item, write, drift }: PreflightInput, { snapshot }: PlanContext): boolean {
@@ -122,14 +122,14 @@ function hasTransfer({ item, write, drift }: PreflightInput, { snapshot }: PlanC
 
 /** A dry run that passed is not repeated for the same desired object. */
 function findPassedDryRun(item: ObjectState, write: CandidateWrite): ObjectHistory["preflight"] {
-  const known = item.memory.preflight;
+  const known = item.history.preflight;
   const isPassed = known?.desiredHash === write.desired.hash && typeof known.outcome === "string";
   return isPassed ? known : undefined;
 }
 
 /** Whether an earlier dry run of this desired object failed on an immutable field. */
 export function isKnownImmutable(item: ObjectState, write: CandidateWrite): boolean {
-  const known = item.memory.preflight;
+  const known = item.history.preflight;
   const outcome = known?.desiredHash === write.desired.hash ? known.outcome : undefined;
   return typeof outcome === "object" && outcome.code === "immutable";
 }

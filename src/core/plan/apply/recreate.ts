@@ -61,7 +61,7 @@ export function probeRecreation(
   const value = context.snapshot.probes.get(probeKey);
   if (value !== undefined) return { value, queries: [] };
   const free = live === undefined ? created : withoutAllocatedAddresses(created, live);
-  return { value, queries: [{ ask: "probe", ref, key: probeKey, body: probeBody(free) }] };
+  return { value, queries: [{ type: "probe", ref, key: probeKey, body: probeBody(free) }] };
 }
 
 const RECREATE_ANNOTATION = `${CONTROL_KEYS.recreate}: "allowed"`;
@@ -70,25 +70,25 @@ const RECREATE_ANNOTATION = `${CONTROL_KEYS.recreate}: "allowed"`;
 export function explainImmutable(
   item: ObjectState,
   write: CandidateWrite,
-  refusal: WriteError,
+  error: WriteError,
   rules: StackRules,
 ): WriteError {
-  if (refusal.code !== "immutable" || refusal.isReplacementRejected === true) return refusal;
-  if (item.live === undefined) return asCreateError(refusal);
-  if (write.kind === "revert") return refusal;
+  if (error.code !== "immutable" || error.isReplacementRejected === true) return error;
+  if (item.live === undefined) return asCreateError(error);
+  if (write.kind === "revert") return error;
   const parts = [
-    refusal.message,
-    ...describeChangedFields(item, refusal.message),
+    error.message,
+    ...describeChangedFields(item, error.message),
     helpText(item, rules),
   ];
-  return { ...refusal, message: parts.join("; ") };
+  return { ...error, message: parts.join("; ") };
 }
 
 /**
  * A create cannot change an immutable field, so such an error means that the manifest is invalid.
  */
-export function asCreateError(refusal: WriteError): WriteError {
-  return refusal.code === "immutable" ? { ...refusal, code: "invalid" } : refusal;
+export function asCreateError(error: WriteError): WriteError {
+  return error.code === "immutable" ? { ...error, code: "invalid" } : error;
 }
 
 function helpText(item: ObjectState, rules: StackRules): string {
@@ -126,9 +126,9 @@ function describeChangedFields(
  * Explains that the object was not recreated, because the API server would reject its replacement.
  */
 export function explainRejectedReplacement(
-  refusal: WriteError,
+  error: WriteError,
   { message, retry }: Extract<ProbeResult, { kind: "impossible" }>,
 ): WriteError {
   const kept = `it was not recreated, because the replacement would be rejected: ${message}`;
-  return { ...refusal, retry, message: `${refusal.message}; ${kept}`, isReplacementRejected: true };
+  return { ...error, retry, message: `${error.message}; ${kept}`, isReplacementRejected: true };
 }

@@ -77,7 +77,7 @@ export function planOwnershipRelease(
   const { desired } =
     item.lastApplied.kind === "known" ? item.lastApplied : { desired: item.wanted };
   const own = ownEntryOf(live, snapshot.rules.manager);
-  const releases = filterUnmanaged(own?.fields ?? EMPTY_SET, item.released.paths);
+  const releases = filterUnmanaged(own?.fields ?? EMPTY_SET, item.unmanaged.paths);
   const { apiVersion } = item.ref;
   const { manager } = snapshot.rules;
   return {
@@ -107,14 +107,14 @@ function planOwnershipMoves(
   const { manager } = snapshot.rules;
   const { entries } = readManagerEntries(live);
   const own = ownEntryOf(live, manager);
-  const released = item.released.paths;
-  const unmanaged = filterUnmanaged(own?.fields ?? EMPTY_SET, released);
+  const unmanagedPaths = item.unmanaged.paths;
+  const unmanaged = filterUnmanaged(own?.fields ?? EMPTY_SET, unmanagedPaths);
   const foreignOwned =
     write.kind === "revert" ? EMPTY_SET : findForeignOwnedPaths(item, live, snapshot);
   const ours = [own?.fields ?? drift.formerlyOwned, ...drift.moves.map(({ paths }) => paths)];
   const owned = unionAll([...ours, foreignOwned]);
   const dropped = findRemovedPaths(owned, desired.body);
-  const removed = differenceSets(dropped, filterUnmanaged(owned, released));
+  const removed = differenceSets(dropped, filterUnmanaged(owned, unmanagedPaths));
   const emptyContainers = findEmptiedContainers(owned, desired.body);
   const { id } = item.manifest;
   const object = { live, git: desired.created };
@@ -142,7 +142,7 @@ function planOwnershipMoves(
   const moves = [...drift.moves, ...coOwners.moves, ...inherited, ...defaultMoves].map(
     ({ entry, paths }): Move => ({
       entry,
-      paths: differenceSets(paths, filterUnmanaged(paths, released)),
+      paths: differenceSets(paths, filterUnmanaged(paths, unmanagedPaths)),
     }),
   );
   // A dropped field that lost its owner would stay for ever, so we claim it before the apply that
@@ -151,13 +151,21 @@ function planOwnershipMoves(
   const claims = unionAll([
     drift.claims,
     lost,
-    differenceSets(blocking, filterUnmanaged(blocking, released)),
+    differenceSets(blocking, filterUnmanaged(blocking, unmanagedPaths)),
   ]);
   const { apiVersion } = item.ref;
-  const { readings } = drift;
+  const { byVersion: rollouts } = drift;
   const releases = unionSets(coOwners.releases, unmanaged);
   return {
-    transfer: planTransfer({ live, manager, apiVersion, moves, claims, readings, releases }).patch,
+    transfer: planTransfer({
+      live,
+      manager,
+      apiVersion,
+      moves,
+      claims,
+      byVersion: rollouts,
+      releases,
+    }).patch,
     stays: describeRetainedPaths(id, live, coOwners.stays),
     releases: leavesOf(unmanaged).map(formatPath),
   };

@@ -73,7 +73,7 @@ function findLag(
   rollout: EdgeEndpoint["rollout"],
   snapshot: Snapshot,
 ): EdgeEndpoint["lag"] {
-  const expected = item?.memory.progress?.reaction;
+  const expected = item?.history.progress?.reaction;
   return rollout && findAwaitedReaction(expected, rollout, snapshot.nowMs) && NO_REACTION;
 }
 
@@ -88,11 +88,11 @@ function resolveRolloutStatus(context: PlanContext, key: ObjectKey): ObservedEnd
   }
   const observation = seen?.kind ?? resolveListedDependent(context, key);
   if (observation !== "present") return { observation, rollout: undefined };
-  const rollout = context.snapshot.readings.get(key);
+  const rollout = context.snapshot.rollouts.get(key);
   const item = context.states.get(key);
   // An object that was only read by name, as before a take-over, has no rollout status yet.
   if (rollout === undefined && item !== undefined)
-    requestQuery(context, { ask: "rollout", ref: item.ref });
+    requestQuery(context, { type: "rollout", ref: item.ref });
   return { observation: rollout === undefined ? "unreadable" : observation, rollout };
 }
 
@@ -105,7 +105,7 @@ function resolveListedDependent(context: PlanContext, key: ObjectKey): "absent" 
     const found = objects.find((object) => objectKey(idOf(object)) === key);
     if (found === undefined) continue;
     const ref = { id: idOf(found), apiVersion: textAt(found, "apiVersion") ?? "" };
-    requestQuery(context, { ask: "rollout", ref });
+    requestQuery(context, { type: "rollout", ref });
     return "unreadable";
   }
   return "absent";
@@ -117,8 +117,8 @@ function resolveListedDependent(context: PlanContext, key: ObjectKey): "absent" 
  */
 function findOtherStackStatus(snapshot: Snapshot, key: ObjectKey): EdgeEndpoint["rollout"] {
   if (snapshot.observations.has(key)) return undefined;
-  return snapshot.siblings
-    .map(({ readings }) => readings?.get(key))
+  return snapshot.otherStacks
+    .map(({ rollouts }) => rollouts?.get(key))
     .find((each) => each !== undefined);
 }
 
@@ -128,13 +128,13 @@ type Decided = Pick<
   | "isBeingRecreated"
   | "isDowngradeHeld"
   | "isDrifted"
-  | "refusal"
+  | "error"
   | "isRejectedInGit"
   | "stall"
   | "mayRecover"
 >;
 
-const UNDECIDED: Decided = { isDrifted: false, refusal: undefined, stall: undefined };
+const UNDECIDED: Decided = { isDrifted: false, error: undefined, stall: undefined };
 
 function describeDecided(context: PlanContext, plan: ObjectPlan): Decided {
   const stall = plan.cause?.message ?? "it made no progress";
@@ -146,8 +146,8 @@ function describeDecided(context: PlanContext, plan: ObjectPlan): Decided {
       ({ action, drift }) =>
         action !== "ignored" && ["changed", "removed", "missing"].includes(drift.class),
     ),
-    refusal: plan.refusal?.message,
-    isRejectedInGit: plan.refusal?.code === "refused-component",
+    error: plan.error?.message,
+    isRejectedInGit: plan.error?.code === "refused-component",
     stall: plan.phase === "Stalled" ? stall : undefined,
     mayRecover: plan.phase === "ApplyingChanges",
   };
@@ -168,9 +168,11 @@ function findFreshQuery({ snapshot }: PlanContext, ref: ObjectRef): Query | unde
   const key = objectKey(ref.id);
   switch (observedKind(snapshot, key)) {
     case "present":
-      return snapshot.readings.get(key)?.source === "fresh" ? undefined : { ask: "rollout", ref };
+      return snapshot.rollouts.get(key)?.freshness === "fresh"
+        ? undefined
+        : { type: "rollout", ref };
     case "absent":
-      return snapshot.freshlyRead.has(key) ? undefined : { ask: "object", ref };
+      return snapshot.freshlyRead.has(key) ? undefined : { type: "object", ref };
     case "not-served":
     case "unreadable":
     case undefined:

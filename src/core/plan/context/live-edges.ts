@@ -30,7 +30,7 @@ interface ObjectBody {
  * Edges that Git no longer has: the references of live objects, and the annotations of last applied
  * states and of orphans. One commit may remove an edge and downgrade its target at once.
  */
-export function findLiveOnlyEdges(context: PlanContext): readonly Edge[] {
+function findLiveOnlyEdges(context: PlanContext): readonly Edge[] {
   const { desired, members, rules } = context.snapshot;
   const input = { manifests: desired.manifests, associations: rules.associations };
   const live = [...context.select(selectReferring).values()];
@@ -85,12 +85,12 @@ function selectUnmanaged(
 
 /** Edges from the live objects of this agent's other stacks, which may depend on our objects. */
 function findOtherStackEdges({ states, snapshot }: PlanContext): readonly Edge[] {
-  const { desired, rules, siblings: otherStacks } = snapshot;
+  const { desired, rules, otherStacks } = snapshot;
   return otherStacks.flatMap((otherStack) => {
-    const { associations, readings, referring } = otherStack;
+    const { associations, rollouts, referring } = otherStack;
     const live: ObjectBody[] = [];
-    for (const key of referring ?? readings?.keys() ?? []) {
-      const object = readings?.get(key)?.object;
+    for (const key of referring ?? rollouts?.keys() ?? []) {
+      const object = rollouts?.get(key)?.object;
       if (object === undefined || states.has(key) || !belongsToStack(object, otherStack)) continue;
       live.push({ id: idOf(object), body: withoutForeignOrder(object, rules) });
     }
@@ -117,7 +117,7 @@ function findDroppedEdges(bodies: readonly ObjectBody[], input: GraphInput): rea
  */
 function findUnmanagedEdges(context: PlanContext): readonly Edge[] {
   const { states, snapshot } = context;
-  const { dependents, desired, rules, siblings: otherStacks } = snapshot;
+  const { dependents, desired, rules, otherStacks } = snapshot;
   const seen = context.select(selectUnmanaged).values();
   const found = [...dependents.values()]
     .flatMap(({ objects }) => objects)

@@ -37,7 +37,7 @@ export interface PlanContext {
   /** The requested queries, keyed so that each is sent once. */
   readonly queries: Map<string, Query>;
   /** By `externalKey`: the external targets that the plan depends on. */
-  readonly outside: Map<string, ExternalTarget>;
+  readonly externalTargets: Map<string, ExternalTarget>;
   /** What the selector finds among all known objects, sorted by key. The same map is returned until a value changes. */
   select<Value>(selector: Selector<Value>): ReadonlyMap<ObjectKey, Value>;
   /** The decided objects that the classifier accepts, in order; with `below`, those that it gives a lower number. */
@@ -102,14 +102,14 @@ export function findEarlierManifest(
   context: PlanContext,
 ): Queried<EarlierManifest | undefined> {
   const value = context.snapshot.earlier.get(manifestAtKey(objectKey(ref.id), commit));
-  return { value, queries: value === undefined ? [{ ask: "manifest-at", ref, commit }] : [] };
+  return { value, queries: value === undefined ? [{ type: "manifest-at", ref, commit }] : [] };
 }
 
 function queryKey(query: Query): string {
-  if ("key" in query) return `${query.ask}\n${query.key}`;
-  if (query.ask === "external") return `${query.ask}\n${externalKey(query)}`;
-  const key = `${query.ask}\n${objectKey(query.ref.id)}`;
-  return query.ask === "manifest-at" ? `${key}\n${query.commit}` : key;
+  if ("key" in query) return `${query.type}\n${query.key}`;
+  if (query.type === "external") return `${query.type}\n${externalKey(query)}`;
+  const key = `${query.type}\n${objectKey(query.ref.id)}`;
+  return query.type === "manifest-at" ? `${key}\n${query.commit}` : key;
 }
 
 /** While an object of these kinds is changing, a dry run does not predict the result of a write. */

@@ -44,7 +44,7 @@ function planHook(item: ObjectState, context: PlanContext): ObjectPlan {
 
 function describeFailure({ hook, key }: ObjectState, { snapshot }: PlanContext): string {
   if (hook?.status === "lost") return "the hook was deleted before its outcome was recorded";
-  const rollout = snapshot.readings.get(key);
+  const rollout = snapshot.rollouts.get(key);
   const health = rollout && assessHealth(rollout);
   return health?.kind === "failed" ? `the hook failed (${health.message})` : "the hook failed";
 }
@@ -64,8 +64,8 @@ function planRun(item: ObjectState, context: PlanContext): ObjectPlan {
 function decideReplacement(item: ObjectState, context: PlanContext): Partial<Decision> | undefined {
   if (item.live === undefined) return undefined;
   const write = { kind: "change", desired: item.wanted } as const;
-  const refusal = findBackoff(item, write, context);
-  if (refusal !== undefined) return { refusal };
+  const error = findBackoff(item, write, context);
+  if (error !== undefined) return { error };
   const { blockers, hasQueries, after, untilMs } = decideGates(item, context, {
     kind: "change",
     body: item.wanted.body,

@@ -80,7 +80,7 @@ function withOwnershipRelease(
 ): Decision {
   const { live } = item;
   const isReady = live !== undefined && item.owner.kind === "ours" && !isDecided(decision);
-  if (!isReady || !item.hasOwnedReleases || isRevertRequested(item)) return decision;
+  if (!isReady || !item.ownsUnmanagedPaths || isRevertRequested(item)) return decision;
   return { ...decision, step: planOwnershipRelease(item, live, snapshot) };
 }
 
@@ -89,7 +89,7 @@ function decideWrites(item: ObjectState, drift: DriftDecision, context: PlanCont
   const { overrides = [], externals = [] } = item.isPending ? {} : findOverrides(item, context);
   requestExternals(context, externals);
   const fight = decideFights(item, drift, context.snapshot);
-  const start = { drift, fight, overrides, scope: revertScopeOf(item), refusal: drift.refusal };
+  const start = { drift, fight, overrides, scope: revertScopeOf(item), error: drift.error };
   return listCandidateWrites(item, { drift, fight }).reduce<Decision>(
     (before, candidate) =>
       isDecided(before) ? before : decideWrite({ item, ...candidate, before }, context),
@@ -154,7 +154,7 @@ function decideWrite(attempt: WriteAttempt, context: PlanContext): Decision {
   const {
     holds: [hold],
     untilMs,
-  } = runRules(WRITE_RULES, { item, write, earlierError: before.refusal, context });
+  } = runRules(WRITE_RULES, { item, write, earlierError: before.error, context });
   if (hold === undefined) return decideAttempt(attempt, context);
   return { ...before, ...hold, untilMs: earliest([before.untilMs, untilMs]) };
 }
@@ -170,9 +170,9 @@ function decideAttempt(attempt: WriteAttempt, context: PlanContext): Decision {
   const areGatesOpen = isOpen(gates);
   const preflight = decidePreflight({ ...attempt, areGatesOpen, isRecreatable }, context);
   if (preflight.kind === "asking") requestQueries(context, preflight.queries);
-  const refusal = errorOf(preflight);
-  if (isRecreatable && refusal?.code === "immutable") {
-    return decideRecreation(attempt, { preflight, refusal }, context);
+  const error = errorOf(preflight);
+  if (isRecreatable && error?.code === "immutable") {
+    return decideRecreation(attempt, { preflight, error }, context);
   }
   const seen = addFindings(attempt, gates, preflight, context);
   return mayProceed(gates, preflight) ? acceptWrite(attempt, { seen, gates }, context) : seen;
@@ -185,7 +185,7 @@ function addFindings(
   preflight: PreflightDecision,
   context: PlanContext,
 ): Decision {
-  const refusal = errorOf(preflight);
+  const error = errorOf(preflight);
   return {
     ...before,
     blockers: before.blockers.length > 0 ? before.blockers : gates.blockers,
@@ -195,15 +195,15 @@ function addFindings(
     preflight: preflight.nextHistory ?? before.preflight,
     hasQueries: gates.hasQueries || preflight.kind === "asking",
     waitsForNextPass: gates.waitsForNextPass,
-    refusal:
-      refusal === undefined
-        ? before.refusal
-        : explainImmutable(item, write, refusal, context.snapshot.rules),
+    error:
+      error === undefined
+        ? before.error
+        : explainImmutable(item, write, error, context.snapshot.rules),
   };
 }
 
 function errorOf(preflight: PreflightDecision): WriteError | undefined {
-  return preflight.kind === "refused" ? preflight.refusal : undefined;
+  return preflight.kind === "refused" ? preflight.error : undefined;
 }
 
 /** Whether the write may proceed. Outstanding queries are assumed to succeed. */
@@ -229,14 +229,14 @@ function acceptWrite(
 ): Decision {
   const isAbsenceCached = item.live === undefined && !context.snapshot.freshlyRead.has(item.key);
   const queries: readonly Query[] = [
-    ...(isAbsenceCached ? [{ ask: "object", ref: item.ref } as const] : []),
+    ...(isAbsenceCached ? [{ type: "object", ref: item.ref } as const] : []),
     ...(write.kind === "change" ? findSourceQueries(item, context) : []),
   ];
   requestQueries(context, queries);
   return {
     ...free.seen,
     // An error about the last applied state no longer matters once a change replaces it.
-    refusal: write.kind === "change" ? undefined : free.seen.refusal,
+    error: write.kind === "change" ? undefined : free.seen.error,
     hasQueries: free.seen.hasQueries || queries.length > 0,
     step: planStep(item, { ...write, drift, after: free.gates.after }, context.snapshot),
   };
@@ -248,22 +248,22 @@ function acceptWrite(
  */
 function decideRecreation(
   attempt: WriteAttempt,
-  seen: { readonly preflight: PreflightDecision; readonly refusal: WriteError },
+  seen: { readonly preflight: PreflightDecision; readonly error: WriteError },
   context: PlanContext,
 ): Decision {
   const { item, write, drift, before } = attempt;
   const { kind, desired } = write;
   const gates = decideGates(item, context, { kind, body: desired.body, isRecreate: true });
-  const held = { ...addFindings(attempt, gates, seen.preflight, context), refusal: before.refusal };
+  const held = { ...addFindings(attempt, gates, seen.preflight, context), error: before.error };
   if (!isOpen(gates) || mustRevertFirst(attempt)) return held;
   const { value: probe, queries } = probeRecreation(item, desired, context);
   requestQueries(context, queries);
   if (probe === undefined) return { ...held, hasQueries: true };
   if (probe.kind === "impossible")
-    return { ...held, refusal: explainRejectedReplacement(seen.refusal, probe) };
+    return { ...held, error: explainRejectedReplacement(seen.error, probe) };
   const step = planStep(item, { ...write, drift, after: gates.after }, context.snapshot);
   const pods = canKeepPods(item) ? { keepsPods: true } : {};
-  return { ...held, refusal: undefined, step: { ...step, why: "recreate", transfer: [], ...pods } };
+  return { ...held, error: undefined, step: { ...step, why: "recreate", transfer: [], ...pods } };
 }
 
 /**

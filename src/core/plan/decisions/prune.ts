@@ -118,7 +118,7 @@ function carryOverHistory(
   { key, object }: Orphan,
   { snapshot }: PlanContext,
 ): Pick<OrphanPlan, "requeueAtMs" | "ownMode" | "unappliedMark"> {
-  const { ownMode, unappliedMark } = snapshot.memory.get(key) ?? {};
+  const { ownMode, unappliedMark } = snapshot.history.get(key) ?? {};
   return {
     ...(unappliedMark === undefined ? {} : { unappliedMark }),
     ...(ownMode === undefined ? {} : { ownMode }),
@@ -141,7 +141,7 @@ function holdUnreadable(context: PlanContext): readonly OrphanPlan[] {
   return [...context.select(selectUnreadable)].flatMap(([key, cause]): OrphanPlan[] => {
     const id = context.states.has(key) ? undefined : parseObjectId(key);
     if (id === undefined) return [];
-    const ownMode = context.snapshot.memory.get(key)?.ownMode;
+    const ownMode = context.snapshot.history.get(key)?.ownMode;
     return [
       {
         // The API version is unknown, and only a step would need it.

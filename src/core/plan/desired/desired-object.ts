@@ -134,14 +134,14 @@ export function withRestartMarks(
   const text = marksText(marks);
   if (text === "") return desired;
   const body = withMarks(desired.body, marks, template);
-  function place(other: JsonObject): JsonObject {
+  function path(other: JsonObject): JsonObject {
     return other === desired.body ? body : withMarks(other, marks, template);
   }
   return {
     ...desired,
     body,
-    created: place(desired.created),
-    expected: place(desired.expected),
+    created: path(desired.created),
+    expected: path(desired.expected),
     hash: digest(`${desired.hash}\n${text}`),
   };
 }

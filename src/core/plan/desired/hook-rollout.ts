@@ -121,7 +121,7 @@ function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapsho
       return {
         ...asNew(item),
         isPending: false,
-        queries: isSeen ? item.queries : [{ ask: "object", ref: item.ref }],
+        queries: isSeen ? item.queries : [{ type: "object", ref: item.ref }],
         hook: { status, verdict: waiting("NotReady", "the hook has not completed") },
       };
     }
@@ -178,10 +178,10 @@ function isSupportDue(
   return isInstalling && occasions.includes("install");
 }
 
-function isUnfinished(item: ObjectState, { readings, memos }: Snapshot): boolean {
+function isUnfinished(item: ObjectState, { rollouts, memos }: Snapshot): boolean {
   if (item.hook?.status !== "managed") return item.ended !== "complete";
   if (hasChange(item, memos)) return true;
-  const rollout = readings.get(item.key);
+  const rollout = rollouts.get(item.key);
   const isAwaited =
     item.manifest.hook?.tool === "argo" && kindKey(item.ref.id) !== "PersistentVolumeClaim";
   return isAwaited && rollout !== undefined && memos.call(assessHealth, rollout).kind !== "ok";

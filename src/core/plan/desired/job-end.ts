@@ -18,7 +18,7 @@ interface JobState {
   readonly live: JsonObject | undefined;
   readonly isPending: boolean;
   readonly wanted: DesiredObject;
-  readonly memory: ObjectHistory;
+  readonly history: ObjectHistory;
 }
 
 /**
@@ -27,9 +27,9 @@ interface JobState {
  */
 export function findDeletedJobOutcome(
   desiredHash: string,
-  seen: { readonly isGone: boolean; readonly memory: ObjectHistory },
+  seen: { readonly isGone: boolean; readonly history: ObjectHistory },
 ): JobEnd["outcome"] | undefined {
-  const { ended } = seen.memory;
+  const { ended } = seen.history;
   const isSame = ended?.desiredHash === desiredHash.slice(0, HASH_LENGTH);
   return seen.isGone && isSame ? ended.outcome : undefined;
 }
@@ -68,7 +68,7 @@ export function recordJobEnd({
   live,
   isPending,
   wanted,
-  memory: history,
+  history,
 }: JobState): JobEnd | undefined {
   if (kindKey(manifest.id) !== JOB) return undefined;
   const outcome = live === undefined || isPending ? undefined : outcomeOf(live);

@@ -78,18 +78,18 @@ export interface ObjectState {
   readonly takeOver: TakeOver;
   readonly wanted: DesiredObject;
   readonly lastApplied: LastApplied;
-  readonly released: UnmanagedPaths;
+  readonly unmanaged: UnmanagedPaths;
   /** Warnings about its unmanaged paths. */
-  readonly lints: ManagedObject["lints"];
+  readonly warnings: ManagedObject["warnings"];
   /** Our Apply entry still owns unmanaged paths. */
-  readonly hasOwnedReleases: boolean;
+  readonly ownsUnmanagedPaths: boolean;
   /** Git differs from the last applied state, and Lockstep is to apply the change. */
   readonly isPending: boolean;
   /** Lockstep applied it before, and it has since been deleted or replaced. */
   readonly isRecreated: boolean;
   /** The outcome of a deleted Job that ran this manifest. It is not run again. */
   readonly ended: JobEnd["outcome"] | undefined;
-  readonly memory: ObjectHistory;
+  readonly history: ObjectHistory;
   /** The edits that the watch observed, and our field manager. */
   readonly seen: { readonly edits: readonly WatchedEdit[]; readonly ownManager: string };
   /** Empty until the object's turn to be decided. */
@@ -155,26 +155,24 @@ export function buildObjectState(
 ): ObjectState {
   const key = objectKey(manifest.id);
   const ref: ObjectRef = { id: manifest.id, apiVersion: manifest.apiVersion };
-  const stored = snapshot.memory.get(key) ?? NO_HISTORY;
+  const stored = snapshot.history.get(key) ?? NO_HISTORY;
   const observation = snapshot.observations.get(key);
   const live = observation?.kind === "present" ? observation.object : undefined;
-  const owner = ownerOf(key, { live, memory: stored }, snapshot);
+  const owner = ownerOf(key, { live, history: stored }, snapshot);
   const mode = modeOf(manifest, snapshot.rules);
-  const takeOver = findTakeOver(manifest, { live, owner, memory: stored }, snapshot);
-  const revision = findAppliedRevision({ live, owner, memory: stored }, snapshot);
+  const takeOver = findTakeOver(manifest, { live, owner, history: stored }, snapshot);
+  const revision = findAppliedRevision({ live, owner, history: stored }, snapshot);
   const digest = readAppliedDigest(live, stored, snapshot.rules);
   const applied = findAppliedManifest(manifest, { revision, digest }, snapshot);
-  const {
-    wanted,
-    lastApplied,
-    released,
-    lints: warnings,
-    hasOwnedReleases,
-  } = buildDesiredObjects({ manifest, applied, live }, snapshot, inputs);
+  const { wanted, lastApplied, unmanaged, warnings, ownsUnmanagedPaths } = buildDesiredObjects(
+    { manifest, applied, live },
+    snapshot,
+    inputs,
+  );
   const isGone = observation?.kind === "absent";
   const gone = { isGone, isSame: wasApplied(lastApplied, wanted), last: snapshot.gone.get(key) };
   const history = recordDeletedJob(stored, gone, wanted.createdHash);
-  const ended = findDeletedJobOutcome(wanted.createdHash, { isGone, memory: history });
+  const ended = findDeletedJobOutcome(wanted.createdHash, { isGone, history });
   const commits = takeOver.kind === "asking" ? takeOver.commits : [];
   return {
     key,
@@ -183,7 +181,7 @@ export function buildObjectState(
     tier: snapshot.desired.graph.tiers.get(key) ?? 0,
     mode,
     skipping: findSkip(live, snapshot.rules, snapshot.nowMs, manifest.body),
-    request: findRevertRequest(live, { mode, memory: history, rules: snapshot.rules }),
+    request: findRevertRequest(live, { mode, history, rules: snapshot.rules }),
     observation,
     live,
     owner,
@@ -192,20 +190,20 @@ export function buildObjectState(
     takeOver,
     wanted,
     lastApplied: lastApplied ?? { kind: "none" },
-    released,
-    lints: warnings,
-    hasOwnedReleases,
+    unmanaged,
+    warnings,
+    ownsUnmanagedPaths,
     ended,
     isPending: ended === undefined && needsApply(wanted, { live, lastApplied, mode }),
     isRecreated: history.uid !== "" && (live === undefined || uidOf(live) !== history.uid),
-    memory: history,
+    history,
     seen: findWatchedEdits(key, live, snapshot),
     restart: NO_RESTART,
     queries: [
-      ...queryIf(observation === undefined, { ask: "object", ref }),
-      ...queryIf(lastApplied === undefined, { ask: "manifest-at", ref, commit: revision, digest }),
-      ...commits.map((commit) => ({ ask: "manifest-at", ref, commit }) as const),
-      ...queryIf(takeOver.kind === "unheard", { ask: "siblings", ref }),
+      ...queryIf(observation === undefined, { type: "object", ref }),
+      ...queryIf(lastApplied === undefined, { type: "manifest-at", ref, commit: revision, digest }),
+      ...commits.map((commit) => ({ type: "manifest-at", ref, commit }) as const),
+      ...queryIf(takeOver.kind === "unchecked", { type: "other-stacks", ref }),
     ],
   };
 }
@@ -215,7 +213,7 @@ type AppliedManifest =
   | { readonly kind: "known"; readonly manifest: Manifest; readonly revision: string };
 
 interface DesiredObjects
-  extends Pick<ObjectState, "wanted" | "released" | "lints" | "hasOwnedReleases"> {
+  extends Pick<ObjectState, "wanted" | "unmanaged" | "warnings" | "ownsUnmanagedPaths"> {
   readonly lastApplied: LastApplied | undefined;
 }
 
@@ -230,17 +228,17 @@ function buildDesiredObjects(
   const before = applied?.kind === "known" ? applied.manifest.body : undefined;
   const dataWriters = findDataWriters({ live, git: manifest.body, applied: before }, rules);
   const subject = { id: manifest.id, body: manifest.body, live, dataWriters };
-  const released = findUnmanagedPaths(subject, inputs);
-  const {
-    desired,
-    lints: warnings,
-    hasOwnedReleases,
-  } = withoutUnmanagedPaths(manifest, { rules, revision, digest, memos }, { live, released });
+  const unmanaged = findUnmanagedPaths(subject, inputs);
+  const { desired, warnings, ownsUnmanagedPaths } = withoutUnmanagedPaths(
+    manifest,
+    { rules, revision, digest, memos },
+    { live, unmanaged },
+  );
   const current = {
     wanted: withDataWriters(desired, dataWriters),
-    released,
-    lints: warnings,
-    hasOwnedReleases,
+    unmanaged,
+    warnings,
+    ownsUnmanagedPaths,
   };
   if (applied?.kind !== "known") return { ...current, lastApplied: applied };
   // A placeholder that Git now drops or replaces must not be blanked in the meantime.
@@ -248,7 +246,7 @@ function buildDesiredObjects(
   const last = withoutUnmanagedPaths(
     applied.manifest,
     { rules, revision: applied.revision, digest, memos },
-    { live, released: { ...released, paths: [...released.paths, ...filled] } },
+    { live, unmanaged: { ...unmanaged, paths: [...unmanaged.paths, ...filled] } },
   );
   return {
     ...current,
@@ -272,13 +270,13 @@ function findWatchedEdits(
 
 function ownerOf(
   key: ObjectKey,
-  { live, memory: history }: Omit<OwnedObject, "owner">,
+  { live, history }: Omit<OwnedObject, "owner">,
   snapshot: Snapshot,
 ): Owner {
   if (live === undefined) return { kind: "nobody" };
   const owner = findOwner(live, snapshot.rules);
   if (owner.kind !== "nobody") return owner;
-  return findUnlabelledOwner({ key, live, memory: history }, snapshot) ?? owner;
+  return findUnlabelledOwner({ key, live, history }, snapshot) ?? owner;
 }
 
 /** Whether a change from Git or a restart is still to be applied. */
@@ -312,7 +310,7 @@ function queryIf(isMissing: boolean, query: Query): readonly Query[] {
  * the annotation was removed or overwritten, it comes from the history.
  */
 function findAppliedRevision(seen: OwnedObject, { rules }: Snapshot): string {
-  const { appliedRevision } = seen.memory;
+  const { appliedRevision } = seen.history;
   if (seen.live === undefined) return appliedRevision;
   // An object that was released from the stack is taken over like a new one, because others may
   // have changed it since.
@@ -398,6 +396,6 @@ export function readAppliedDigest(
 }
 
 /** Whether the desired or the applied manifest was rendered from secret values. */
-export function holdsSecrets({ manifest, live, memory: history }: ObjectState): boolean {
+export function holdsSecrets({ manifest, live, history }: ObjectState): boolean {
   return isSensitive(manifest.digest, appliedDigestOf(live), history.appliedDigest);
 }

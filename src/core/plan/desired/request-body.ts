@@ -18,11 +18,11 @@ import type { ObjectState } from "./object-state.ts";
  * still own get their live values, because omitting them would remove them.
  */
 export function dryRunBody(
-  item: Pick<ObjectState, "live" | "hasOwnedReleases">,
+  item: Pick<ObjectState, "live" | "ownsUnmanagedPaths">,
   desired: Pick<DesiredObject, "body" | "created" | "expected">,
 ): JsonObject {
   if (item.live === undefined) return desired.created;
-  return item.hasOwnedReleases ? desired.expected : desired.body;
+  return item.ownsUnmanagedPaths ? desired.expected : desired.body;
 }
 
 /**

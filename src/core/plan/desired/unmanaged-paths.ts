@@ -22,9 +22,9 @@ import {
 /** A desired object without its unmanaged paths, and the warnings about them. */
 export interface ManagedObject {
   readonly desired: DesiredObject;
-  readonly lints: readonly Warning[];
+  readonly warnings: readonly Warning[];
   /** Our Apply entry still owns unmanaged paths. */
-  readonly hasOwnedReleases: boolean;
+  readonly ownsUnmanagedPaths: boolean;
 }
 
 /**
@@ -34,45 +34,49 @@ export interface ManagedObject {
 export function withoutUnmanagedPaths(
   manifest: Manifest,
   stamp: DesiredInputs,
-  { live, released }: { readonly live: JsonObject | undefined; readonly released: UnmanagedPaths },
+  {
+    live,
+    unmanaged,
+  }: { readonly live: JsonObject | undefined; readonly unmanaged: UnmanagedPaths },
 ): ManagedObject {
   const whole = buildDesiredObject(manifest, stamp);
   if (
-    released.paths.length === 0 &&
-    released.atomic.length === 0 &&
-    released.overruled === undefined
+    unmanaged.paths.length === 0 &&
+    unmanaged.atomic.length === 0 &&
+    unmanaged.overruled === undefined
   ) {
-    return { desired: whole, lints: [], hasOwnedReleases: false };
+    return { desired: whole, warnings: [], ownsUnmanagedPaths: false };
   }
 
   const entries = live === undefined ? [] : readManagerEntries(live).entries;
   const how = {
-    released: released.paths.filter(({ kind }) => kind !== "copied"),
+    unmanaged: unmanaged.paths.filter(({ kind }) => kind !== "copied"),
     shape: shapeOf(entries.map(({ fields }) => fields)),
     choose: () => undefined,
   };
   const { body } = replaceUnmanaged(manifest.body, how);
-  const { places } = replaceUnmanaged(manifest.body, { ...how, released: released.paths });
+  const { places } = replaceUnmanaged(manifest.body, { ...how, unmanaged: unmanaged.paths });
   const labelled = labelBody(body, stamp.rules);
-  const applied = live === undefined ? labelled : withLiveValues(labelled, live, released.paths);
+  const applied = live === undefined ? labelled : withLiveValues(labelled, live, unmanaged.paths);
   function expectedOn(object: JsonObject): JsonObject {
     const kept = replaceUnmanaged(whole.created, {
       ...how,
       choose: (path) => valueIn(object, path),
     });
-    return withLiveValues(kept.body, object, released.paths);
+    return withLiveValues(kept.body, object, unmanaged.paths);
   }
   const desired: DesiredObject = {
     ...whole,
     body: stampBody(applied, whole.revision, manifest.digest),
     expected: live === undefined ? whole.created : expectedOn(live),
-    hash: stamp.digest(canonicalText(withoutCopiedValues(labelled, released.paths))),
+    hash: stamp.digest(canonicalText(withoutCopiedValues(labelled, unmanaged.paths))),
   };
   const own = entries.find((each) => isOwnEntry(each, stamp.rules.manager));
   return {
     desired,
-    lints: warnOfUnmanagedPaths(manifest, released, places),
-    hasOwnedReleases: own !== undefined && !isEmptySet(filterUnmanaged(own.fields, released.paths)),
+    warnings: warnOfUnmanagedPaths(manifest, unmanaged, places),
+    ownsUnmanagedPaths:
+      own !== undefined && !isEmptySet(filterUnmanaged(own.fields, unmanaged.paths)),
   };
 }
 
@@ -92,7 +96,7 @@ export function findUnmanagedPathInputs({
   const inGit = desired.manifests.map(({ body }) => body);
   return {
     autoscalers: indexAutoscalers([...inGit, ...autoscalers.live], rules.autoscalers),
-    unlisted: autoscalers.unlisted,
+    listFailed: autoscalers.listFailed,
     replicasPaths: autoscalers.replicasPaths,
     ignore: rules.ignore,
     ownership: rules,

@@ -59,9 +59,9 @@ export interface DriftDecision {
    */
   readonly formerlyOwned: FieldSet;
   /** The object at other API versions, for transferring fields that are owned at those versions. */
-  readonly readings: ObjectByVersion;
+  readonly byVersion: ObjectByVersion;
   /** The error of dry-running the last applied state. */
-  readonly refusal: WriteError | undefined;
+  readonly error: WriteError | undefined;
   /**
    * That dry run failed on an immutable field, so the object was replaced and cannot be reverted.
    */
@@ -75,7 +75,7 @@ export interface DriftDecision {
   readonly verified: ObjectHistory["verified"];
 }
 
-const NO_READINGS: ObjectByVersion = new Map();
+const NO_VERSIONS: ObjectByVersion = new Map();
 
 export const NO_DRIFT: DriftDecision = {
   found: [],
@@ -86,8 +86,8 @@ export const NO_DRIFT: DriftDecision = {
   moves: [],
   claims: EMPTY_SET,
   formerlyOwned: EMPTY_SET,
-  readings: NO_READINGS,
-  refusal: undefined,
+  byVersion: NO_VERSIONS,
+  error: undefined,
   isImmutable: false,
   isDriftUnknown: false,
   verified: undefined,
@@ -112,7 +112,7 @@ export function decideDrift(
     typeof result === "object" && result.kind === "applied" ? result.object : undefined;
   const searched = findConfirmedDrift(driftInput(subject, applied), subject);
   if (isMissing(searched)) return { ...NO_DRIFT, hasQueries: true, queries: searched.queries };
-  const { found: differences, ignored, allowedPaths, readings } = searched;
+  const { found: differences, ignored, allowedPaths, byVersion: rollouts } = searched;
   const found = differences.filter((each) =>
     isReportable(each, {
       isNew: item.lastApplied.kind === "none",
@@ -128,12 +128,12 @@ export function decideDrift(
     hasQueries: false,
     queries: [],
     moves: found.flatMap((each) => each.moves),
-    refusal: findBlockingError(result, found),
+    error: findBlockingError(result, found),
     isImmutable: errorOf(result)?.code === "immutable",
     isDriftUnknown: false,
     claims: unionAll(found.map((each) => each.claims)),
     formerlyOwned: findFormerlyOwned(subject, applied),
-    readings,
+    byVersion: rollouts,
     verified: isSettled
       ? { desiredHash: base.hash, ownedDigest: ownedDigest(live, context.snapshot) }
       : undefined,
@@ -162,7 +162,7 @@ function findBlockingError(
 }
 
 function errorOf(result: VerificationResult): WriteError | undefined {
-  return typeof result === "object" && result.kind === "refused" ? result.refusal : undefined;
+  return typeof result === "object" && result.kind === "refused" ? result.error : undefined;
 }
 
 /** Whether a write can revert the difference or restore our lost ownership. */
@@ -192,17 +192,17 @@ function verifyLiveObject(subject: DriftSubject): VerificationResult | Missing {
   const { item, base, live, context } = subject;
   if (item.lastApplied.kind !== "known") return "unknown";
   const present = { desiredHash: base.hash, ownedDigest: ownedDigest(live, context.snapshot) };
-  if (isJsonEqual(item.memory.verified ?? null, present)) return "verified";
+  if (isJsonEqual(item.history.verified ?? null, present)) return "verified";
   const verification = { uid: uidOf(live), verified: present, receipt: receiptKindOf(item) };
   if (context.snapshot.hasReceipt?.(verification) === true) return "verified";
-  const freshRead: Missing = { queries: [{ ask: "object", ref: item.ref }] };
+  const freshRead: Missing = { queries: [{ type: "object", ref: item.ref }] };
   if (lacksOwnedField(subject) && !isFreshlySeen(subject)) return freshRead;
-  const answer = findDryRun(subject);
-  if (isMissing(answer)) return answer;
-  if (answer.kind === "accepted") return { kind: "applied", object: answer.object };
-  const { refusal } = answer;
-  if (refusal.code === "conflict") return isFreshlySeen(subject) ? "stale" : freshRead;
-  return refusal.code === "webhook-failed" ? "unknown" : { kind: "refused", refusal };
+  const result = findDryRun(subject);
+  if (isMissing(result)) return result;
+  if (result.kind === "accepted") return { kind: "applied", object: result.object };
+  const { error } = result;
+  if (error.code === "conflict") return isFreshlySeen(subject) ? "stale" : freshRead;
+  return error.code === "webhook-failed" ? "unknown" : { kind: "refused", error };
 }
 
 /**
@@ -235,7 +235,7 @@ type VerificationResult =
   | "unknown"
   | "stale"
   | { readonly kind: "applied"; readonly object: JsonObject }
-  | { readonly kind: "refused"; readonly refusal: WriteError };
+  | { readonly kind: "refused"; readonly error: WriteError };
 
 /** The digest of the values that our Apply entry owns in a live object; empty when we own nothing. */
 export function ownedDigest(live: JsonObject, { memos, rules, digest }: Snapshot): string {
@@ -257,10 +257,10 @@ interface DriftSubject {
 /** A dry-run apply against exactly this uid and resourceVersion. */
 function findDryRun({ item, base, live, context }: DriftSubject): DryRunResult | Missing {
   const key = [item.key, base.hash, uidOf(live), resourceVersionOf(live)].join("\n");
-  const answer = context.snapshot.dryRuns.get(key);
-  if (answer !== undefined) return answer;
+  const result = context.snapshot.dryRuns.get(key);
+  if (result !== undefined) return result;
   const body = withPreconditions(dryRunBody(item, base), live);
-  return { queries: [{ ask: "dry-run", ref: item.ref, key, body }] };
+  return { queries: [{ type: "dry-run", ref: item.ref, key, body }] };
 }
 
 function driftInput(
@@ -276,7 +276,7 @@ function driftInput(
     pending: item.wanted.body,
     rules,
     neverTouched: { revert: rules.revertPaths, labels: rules.skipLabels },
-    released: item.released.paths,
+    unmanaged: item.unmanaged.paths,
     created: item.wanted.created,
     atomicEdits: item.seen.edits.filter(isAtomicEdit),
   };
@@ -290,7 +290,7 @@ function driftInput(
 function findConfirmedDrift(
   input: DriftInput,
   subject: DriftSubject,
-): Pick<DriftDecision, "found" | "ignored" | "allowedPaths" | "readings"> | Missing {
+): Pick<DriftDecision, "found" | "ignored" | "allowedPaths" | "byVersion"> | Missing {
   const { item, live } = subject;
   const first = findDrift(input);
   const reported = first.allowed.filter(({ by }) => by !== "serialization");
@@ -298,27 +298,27 @@ function findConfirmedDrift(
   // The first sync applies all of Git, except values that a known operator manages.
   const allowedPaths = first.allowed
     .filter(({ by }) => item.lastApplied.kind === "known" || by === "integration")
-    .map(({ location: place }) => place);
-  const readings = readVersions(subject, first.found);
+    .map(({ location: path }) => path);
+  const rollouts = readVersions(subject, first.found);
   const probe = first.needsProbe ? findProbe(subject) : undefined;
-  if (isMissing(readings) || isMissing(probe)) {
-    return { queries: [readings, probe].filter(isMissing).flatMap(({ queries }) => queries) };
+  if (isMissing(rollouts) || isMissing(probe)) {
+    return { queries: [rollouts, probe].filter(isMissing).flatMap(({ queries }) => queries) };
   }
   const clean = probe?.kind === "clean" ? probe.object : undefined;
-  const isKnownAsIs = readings.size === 0 && clean === undefined;
-  const { found } = isKnownAsIs ? first : findDrift({ ...input, clean, readings });
-  if (probe?.kind !== "impossible") return { found, ignored, allowedPaths, readings };
+  const isKnownAsIs = rollouts.size === 0 && clean === undefined;
+  const { found } = isKnownAsIs ? first : findDrift({ ...input, clean, byVersion: rollouts });
+  if (probe?.kind !== "impossible") return { found, ignored, allowedPaths, byVersion: rollouts };
   const certain = found.filter(
     (each) => each.drift.class !== "added" || isCertainlyAdded(each, live),
   );
-  return { found: certain, ignored, allowedPaths, readings };
+  return { found: certain, ignored, allowedPaths, byVersion: rollouts };
 }
 
 function findProbe({ item, base, context }: DriftSubject): ProbeResult | Missing {
   const key = `${item.key}\n${base.hash}`;
   const probe = context.snapshot.probes.get(key);
   if (probe !== undefined) return probe;
-  return { queries: [{ ask: "probe", ref: item.ref, key, body: probeBody(base.created) }] };
+  return { queries: [{ type: "probe", ref: item.ref, key, body: probeBody(base.created) }] };
 }
 
 /**
@@ -333,11 +333,11 @@ function readVersions(
   const { item, live } = subject;
   const isNeeded = item.isPending || found.some(isUnrevertibleAddition);
   const wanted = isNeeded ? otherVersionsOf(live) : [];
-  if (wanted.length === 0) return NO_READINGS;
-  const answers = wanted.map((apiVersion) => findAtVersion(subject, apiVersion));
-  const queries = answers.filter(isMissing).flatMap((each) => each.queries);
+  if (wanted.length === 0) return NO_VERSIONS;
+  const results = wanted.map((apiVersion) => findAtVersion(subject, apiVersion));
+  const queries = results.filter(isMissing).flatMap((each) => each.queries);
   if (queries.length > 0) return { queries };
-  const read = answers.flatMap((observation, index): readonly (readonly [string, JsonObject])[] => {
+  const read = results.flatMap((observation, index): readonly (readonly [string, JsonObject])[] => {
     const isUsable =
       !isMissing(observation) &&
       observation.kind === "present" &&
@@ -353,7 +353,7 @@ function findAtVersion(
 ): Observation | Missing {
   const ref = { id: item.ref.id, apiVersion };
   const key = [item.key, apiVersion, uidOf(live), resourceVersionOf(live)].join("\n");
-  return context.snapshot.versions.get(key) ?? { queries: [{ ask: "at-version", ref, key }] };
+  return context.snapshot.versions.get(key) ?? { queries: [{ type: "at-version", ref, key }] };
 }
 
 function isUnrevertibleAddition({ drift, isRevertible }: FoundDrift): boolean {
@@ -376,7 +376,7 @@ function isSameState(object: JsonObject, live: JsonObject): boolean {
 }
 
 /** `keyed` if the object may hold secret or generated values. An earlier render is not at hand, so it counts as one that does. */
-function receiptKindOf({ manifest, live, memory: history }: ObjectState): Verification["receipt"] {
+function receiptKindOf({ manifest, live, history }: ObjectState): Verification["receipt"] {
   const isSecret =
     kindKey(manifest.id) === "Secret" ||
     isSensitive(manifest.digest) ||
@@ -393,7 +393,7 @@ export function chooseReceiptKind(
   item: ObjectState,
   drift: DriftDecision,
 ): Verification["receipt"] {
-  const { memory: history } = item;
+  const { history } = item;
   const isPartlyOwned =
     drift.allowedPaths.length > 0 ||
     drift.found.some(({ concerns, isRevertible }) => concerns !== "ownership" && !isRevertible) ||

@@ -38,7 +38,7 @@ export function decideFights(
   if (drift.hasQueries || drift.isDriftUnknown) return undefined;
   const at = { rules: rules.fights, nowMs };
   const foreignChanges = isWritable(item) ? findForeignChanges(item, drift) : [];
-  const fights = recordForeignChanges(item.memory.fights, foreignChanges, at);
+  const fights = recordForeignChanges(item.history.fights, foreignChanges, at);
   const time = chooseRevertTime(fights, foreignChanges, at);
   const isDue = time.atMs !== undefined && time.atMs <= nowMs;
   // A revert that a user requested is not rate-limited.
@@ -86,6 +86,6 @@ function foreignChangeOf(drift: Drift): ForeignChange {
  * Names the manager that caused a drift: from `managedFields`, or else from a watched edit or an
  * earlier ownership transfer.
  */
-export function attributeDrift(found: FoundDrift, { memory: history, seen }: ObjectState): Drift {
+export function attributeDrift(found: FoundDrift, { history, seen }: ObjectState): Drift {
   return attributeFromWatch(attributeTransferred(found, history.transferred), seen);
 }

@@ -49,8 +49,8 @@ export function planRevert(
   scope: RevertScope,
 ): { readonly write: CandidateWrite; readonly drift: DriftDecision } {
   if (scope === "all") return { write: { kind: "revert", desired }, drift };
-  const left = drift.found.filter((each) => needsRevert(each) && !isInScope(each, scope));
-  const places = left.filter(isNoLongerOwned).map(({ location: place }) => place);
+  const unenforced = drift.found.filter((each) => needsRevert(each) && !isInScope(each, scope));
+  const places = unenforced.filter(isNoLongerOwned).map(({ location: path }) => path);
   const body = withoutPaths(desired.body, places);
   return {
     write: { kind: "revert", desired: { ...desired, body }, isPartial: true },
@@ -84,10 +84,12 @@ export function findUnenforcedPaths(
   if (why !== undefined) return new Map([["", why]]);
   return new Map(
     [...fights.paths].flatMap(([path, { managers, isTaken }]) => {
-      const release = path === "" ? undefined : findUnmanaged(item.released.paths, path);
+      const release = path === "" ? undefined : findUnmanaged(item.unmanaged.paths, path);
       if (release === undefined) {
-        const place = { id: item.manifest.id, path };
-        const [rule, ...others] = managers.map((each) => findUnconditionalRule(each, place, rules));
+        const location = { id: item.manifest.id, path };
+        const [rule, ...others] = managers.map((each) =>
+          findUnconditionalRule(each, location, rules),
+        );
         // No rule allows removing a field or deleting the object.
         const isAllowed = rule !== undefined && !others.includes(undefined) && !isTaken;
         return isAllowed && path !== "" ? [[path, nameAllowRule(rule)] as const] : [];
@@ -127,21 +129,21 @@ export function withoutAllowedPaths(
     return { body, expected };
   }
   const before = lastApplied.kind === "known" ? lastApplied.desired.body : body;
-  const released = allowedPaths.filter((place) => isSame(before, body, place)).map(asUnmanagedPath);
-  const how = { released, shape: undefined };
+  const unmanaged = allowedPaths.filter((path) => isSame(before, body, path)).map(asUnmanagedPath);
+  const how = { unmanaged, shape: undefined };
   return {
     body: replaceUnmanaged(body, { ...how, choose: () => undefined }).body,
     expected: replaceUnmanaged(expected, { ...how, choose: (path) => valueIn(live, path) }).body,
   };
 }
 
-function isSame(a: JsonObject, b: JsonObject, place: FieldPath): boolean {
-  const [left, right] = [valueIn(a, place), valueIn(b, place)];
-  return left !== undefined && right !== undefined && isJsonEqual(left, right);
+function isSame(a: JsonObject, b: JsonObject, path: FieldPath): boolean {
+  const [unenforced, right] = [valueIn(a, path), valueIn(b, path)];
+  return unenforced !== undefined && right !== undefined && isJsonEqual(unenforced, right);
 }
 
-function asUnmanagedPath(place: FieldPath): UnmanagedPath {
-  return { kind: "place", path: formatPath(place), by: "ignore", holder: "ownership.allow" };
+function asUnmanagedPath(path: FieldPath): UnmanagedPath {
+  return { kind: "path", path: formatPath(path), by: "ignore", holder: "ownership.allow" };
 }
 
 /**

@@ -31,15 +31,15 @@ export function findExternal(context: PlanContext, edge: Edge): ExternalLookup |
   const isMissing = rollout === undefined || isOutdated(rollout, observation);
   return {
     target,
-    value: rollout?.answer,
-    queries: isMissing ? [{ ask: "external", ...target }] : [],
+    value: rollout?.result,
+    queries: isMissing ? [{ type: "external", ...target }] : [],
   };
 }
 
 /** Records that the plan depends on these targets, so that the agent polls them, and requests their queries. */
 export function requestExternals(context: PlanContext, lookups: readonly ExternalLookup[]): void {
   for (const { target, queries } of lookups) {
-    context.outside.set(externalKey(target), target);
+    context.externalTargets.set(externalKey(target), target);
     requestQueries(context, queries);
   }
 }
@@ -51,8 +51,8 @@ export function findFreshExternalQueries(
 ): readonly Query[] {
   return edges
     .flatMap((edge) => targetOf(edge) ?? [])
-    .filter((target) => context.snapshot.external.get(externalKey(target))?.source === "cache")
-    .map((target) => ({ ask: "external", ...target }));
+    .filter((target) => context.snapshot.external.get(externalKey(target))?.freshness === "cache")
+    .map((target) => ({ type: "external", ...target }));
 }
 
 function targetOf({ target, external }: Edge): ExternalTarget | undefined {
@@ -61,6 +61,6 @@ function targetOf({ target, external }: Edge): ExternalTarget | undefined {
 }
 
 function isOutdated(rollout: ExternalStatus, secret: Observation): boolean {
-  if (rollout.source === "fresh" || secret.kind !== "present") return false;
+  if (rollout.freshness === "fresh" || secret.kind !== "present") return false;
   return rollout.secretVersion !== resourceVersionOf(secret.object);
 }

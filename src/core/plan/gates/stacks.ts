@@ -11,7 +11,7 @@ export function findStackBlockers(
   context: PlanContext,
 ): Queried<readonly Blocker[]> {
   const { stackWaits = [] } = context.snapshot;
-  if (stackWaits === "unread") return { value: [], queries: [{ ask: "stacks", ref }] };
+  if (stackWaits === "unread") return { value: [], queries: [{ type: "stacks", ref }] };
   const waits = stackWaits.filter(({ exempt }) => exempt?.has(objectKey(ref.id)) !== true);
   return { value: waits.map(({ blocker }) => blocker), queries: [] };
 }

@@ -15,7 +15,7 @@ export function planHookDeletes(context: PlanContext): readonly OrphanPlan[] {
   const { nowMs } = context.snapshot;
   return listHooks(context).flatMap((item): OrphanPlan[] => {
     const { ref, live, hook } = item;
-    const { refused } = item.memory;
+    const { refused } = item.history;
     if (live === undefined || (hook?.deleteAtMs ?? Infinity) > nowMs) return [];
     if (!isDeletable(item) || findDeleteProtection(live) !== undefined) return [];
     const plan = {
@@ -26,7 +26,7 @@ export function planHookDeletes(context: PlanContext): readonly OrphanPlan[] {
       step: undefined,
     } as const;
     if (refused?.desiredHash === DELETE_HASH && nowMs < refused.retryAtMs) {
-      return [{ ...plan, action: "hold", reason: refused.refusal.message }];
+      return [{ ...plan, action: "hold", reason: refused.error.message }];
     }
     const step = { ref, uid: uidOf(live), resourceVersion: resourceVersionOf(live), after: [] };
     const reason = "the hook has finished, and its delete policy or TTL removes it";
@@ -66,7 +66,7 @@ export function findActiveTask(
     return undefined;
   }
   const ref = { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" };
-  const pods = ref.id.kind === "Pod" ? [object] : (context.snapshot.readings.get(key)?.pods ?? []);
+  const pods = ref.id.kind === "Pod" ? [object] : (context.snapshot.rollouts.get(key)?.pods ?? []);
   if (pods.length === 0 || !pods.every(cannotStart)) return { value: ref.id, queries: [] };
   const queries = findFreshQueries(context, [ref]);
   return queries.length === 0 ? undefined : { value: ref.id, queries };

@@ -125,7 +125,7 @@ export class DecisionTable {
 
   #classify(entry: Entry, plan: ObjectPlan): void {
     const { snapshot } = this.#context;
-    const hasNewHistory = !isSameHistory(snapshot.memory.get(entry.key), plan.nextHistory);
+    const hasNewHistory = !isSameHistory(snapshot.history.get(entry.key), plan.nextHistory);
     toggle(this.#active, entry, hasNewHistory || this.#requests.has(entry) || isActive(plan));
     // A history update may contain the current time, and the timer of a hook hides its other
     // timers.
@@ -159,15 +159,15 @@ function isSamePlan(a: ObjectPlan | undefined, b: ObjectPlan): boolean {
 }
 
 /** A rule may compute the end of its hold from the current time. */
-function hasTimedHold({ blockers, refusal, requeueAtMs }: ObjectPlan): boolean {
-  return requeueAtMs !== undefined && (blockers.length > 0 || refusal !== undefined);
+function hasTimedHold({ blockers, error, requeueAtMs }: ObjectPlan): boolean {
+  return requeueAtMs !== undefined && (blockers.length > 0 || error !== undefined);
 }
 
 function findExpiry(
-  { requeueAtMs = Infinity, nextHistory: learned }: ObjectPlan,
+  { requeueAtMs = Infinity, nextHistory }: ObjectPlan,
   { nowMs }: Snapshot,
 ): number {
-  const retryAtMs = learned.refused?.retryAtMs ?? 0;
+  const retryAtMs = nextHistory.refused?.retryAtMs ?? 0;
   return retryAtMs > nowMs ? Math.min(requeueAtMs, retryAtMs) : requeueAtMs;
 }
 

@@ -28,7 +28,7 @@ export class StateTable {
   readonly #findAutoscalers = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(({ id }) => isAutoscaler(id, this.#context.snapshot.rules.autoscalers)),
   );
-  #autoscalers: Snapshot["autoscalers"] = { live: [], unlisted: new Map() };
+  #autoscalers: Snapshot["autoscalers"] = { live: [], listFailed: new Map() };
   #unmanagedInputs: UnmanagedPathInputs | undefined;
   #desired: DesiredState | undefined;
   #hooks: readonly Entry[] = [];
@@ -83,10 +83,10 @@ export class StateTable {
   }
 
   #describe(entry: Entry): boolean {
-    const grounds = this.#unmanagedInputs;
-    invariant(grounds !== undefined, "released paths are indexed before objects are described");
+    const stateInputs = this.#unmanagedInputs;
+    invariant(stateInputs !== undefined, "released paths are indexed before objects are described");
     const { value, inputs } = this.#context.run(BEFORE_ALL, entry.key, () =>
-      buildObjectState(entry.manifest, this.#context.snapshot, grounds),
+      buildObjectState(entry.manifest, this.#context.snapshot, stateInputs),
     );
     this.#readers.set(entry, inputs);
     this.#entries.describe(entry, value);
@@ -108,7 +108,7 @@ export class StateTable {
     const isSameRest = dequal(rest, knownRest);
     if (isSameRest && snapshot.desired === this.#desired && haveSameItems(live, knownLive)) return;
     const before = this.#unmanagedInputs?.autoscalers ?? new Map<ObjectKey, unknown>();
-    this.#autoscalers = { ...rest, live: [...live], unlisted: new Map(rest.unlisted) };
+    this.#autoscalers = { ...rest, live: [...live], listFailed: new Map(rest.listFailed) };
     const desired = { manifests: this.#findAutoscalers(snapshot.desired.manifests) };
     this.#unmanagedInputs = findUnmanagedPathInputs({
       ...snapshot,
@@ -149,7 +149,7 @@ export class StateTable {
 
 /** The identity checks are a shortcut: comparing two versions of a live object would cost more than it can save. */
 export function isSameState(a: ObjectState | undefined, b: ObjectState): boolean {
-  return a?.observation === b.observation && a?.memory === b.memory && dequal(a, b);
+  return a?.observation === b.observation && a?.history === b.history && dequal(a, b);
 }
 
 function selectMainChange(key: ObjectKey, { states, snapshot }: PlanContext): true | undefined {

@@ -13,7 +13,7 @@ import { type Input, type ReadLog, TrackedMap, UNTRACKED } from "./reads.ts";
 import type { TrackedSnapshot } from "./tracked-snapshot.ts";
 
 /** The queries that a computation requested, and the external targets that it depends on. */
-export type Requests = Pick<PlanContext, "queries" | "outside">;
+export type Requests = Pick<PlanContext, "queries" | "externalTargets">;
 
 interface Result<Value> {
   readonly value: Value;
@@ -83,8 +83,8 @@ export class TrackedContext implements PlanContext {
     return this.#openRequests().queries;
   }
 
-  get outside(): PlanContext["outside"] {
-    return this.#openRequests().outside;
+  get externalTargets(): PlanContext["externalTargets"] {
+    return this.#openRequests().externalTargets;
   }
 
   get gatedEdges(): readonly Edge[] {
@@ -144,9 +144,9 @@ export class TrackedContext implements PlanContext {
   }
 
   /** Adds earlier requests to those of the running computation. */
-  request({ queries, outside }: Requests): void {
+  request({ queries, externalTargets }: Requests): void {
     for (const [key, query] of queries) this.queries.set(key, query);
-    for (const [key, target] of outside) this.outside.set(key, target);
+    for (const [key, target] of externalTargets) this.externalTargets.set(key, target);
   }
 
   /** @returns The dependents whose edges changed. */
@@ -195,12 +195,12 @@ export class TrackedContext implements PlanContext {
   }
 
   #openRequests(): Requests {
-    this.#requests ??= { queries: new Map(), outside: new Map() };
+    this.#requests ??= { queries: new Map(), externalTargets: new Map() };
     return this.#requests;
   }
 
   #allKeys(): Set<ObjectKey> {
-    const { observations, members, memory: history } = this.#snapshot.raw;
+    const { observations, members, history } = this.#snapshot.raw;
     return new Set([
       ...this.#entries.listed.map(({ key }) => key),
       ...observations.keys(),

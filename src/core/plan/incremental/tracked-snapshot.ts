@@ -62,18 +62,18 @@ export class TrackedSnapshot {
       observations: this.#map((snapshot) => snapshot.observations),
       gone: this.#map((snapshot) => snapshot.gone),
       edits: this.#map((snapshot) => snapshot.edits),
-      heard: this.#map((snapshot) => snapshot.heard),
+      stackChecks: this.#map((snapshot) => snapshot.stackChecks),
       dependents: this.#map((snapshot) => snapshot.dependents),
       dryRuns: this.#map((snapshot) => snapshot.dryRuns),
       probes: this.#map((snapshot) => snapshot.probes),
       versions: this.#map((snapshot) => snapshot.versions),
-      memory: this.#map((snapshot) => snapshot.memory),
+      history: this.#map((snapshot) => snapshot.history),
       members: this.#set((snapshot) => snapshot.members),
       freshlyRead: this.#set((snapshot) => snapshot.freshlyRead),
-      readings: new TrackedMap(
+      rollouts: new TrackedMap(
         this.#log,
         (key) => findStatusWithHealthRule(key, this.#snapshot),
-        () => this.#snapshot.readings.keys(),
+        () => this.#snapshot.rollouts.keys(),
       ),
       earlier: new TrackedMap(
         this.#log,
@@ -121,7 +121,7 @@ export class TrackedSnapshot {
     this.#log.note(field);
     if (!this.#copies.has(field))
       this.#copies.set(field, copyContainers(unkeyedPart(snapshot, field)));
-    if (field === "siblings") return this.#otherStacks(snapshot);
+    if (field === "otherStacks") return this.#otherStacks(snapshot);
     return field === "sources" ? this.#sources(snapshot) : snapshot[field];
   }
 
@@ -134,13 +134,13 @@ export class TrackedSnapshot {
       },
   );
 
-  readonly #otherStacks = memoize(({ siblings: otherStacks }: Snapshot): readonly OtherStack[] => {
+  readonly #otherStacks = memoize(({ otherStacks }: Snapshot): readonly OtherStack[] => {
     const log = this.#log;
-    return otherStacks.map(({ readings, waiting, ...rest }) => ({
+    return otherStacks.map(({ rollouts, waiting, ...rest }) => ({
       ...rest,
-      get readings(): OtherStack["readings"] {
+      get rollouts(): OtherStack["rollouts"] {
         log.note(UNTRACKED);
-        return readings;
+        return rollouts;
       },
       get waiting(): OtherStack["waiting"] {
         log.note(UNTRACKED);
@@ -166,10 +166,10 @@ function fieldsOf(snapshot: Snapshot): readonly (keyof Snapshot)[] {
 
 function unkeyedPart(snapshot: Snapshot, field: keyof Snapshot): unknown {
   if (field === "sources") return { ...snapshot.sources, followed: undefined, read: undefined };
-  if (field !== "siblings") return snapshot[field];
+  if (field !== "otherStacks") return snapshot[field];
   // `referring` is only read together with `readings`.
-  const untracked = { readings: undefined, referring: undefined, waiting: undefined };
-  return snapshot.siblings.map((each) => ({ ...each, ...untracked }));
+  const untracked = { rollouts: undefined, referring: undefined, waiting: undefined };
+  return snapshot.otherStacks.map((each) => ({ ...each, ...untracked }));
 }
 
 /** The caller may change containers in place, but not their items. */

@@ -23,42 +23,47 @@ import type { ObjectHistory, PodUser, WriteError } from "./snapshot.ts";
 /** A read that the planner needs before it can finish the plan. */
 export type Query =
   /** A fresh GET by name. */
-  | { readonly ask: "object"; readonly ref: ObjectRef }
+  | { readonly type: "object"; readonly ref: ObjectRef }
   /** Whether another stack of the configuration now has the object in Git. */
-  | { readonly ask: "siblings"; readonly ref: ObjectRef }
+  | { readonly type: "other-stacks"; readonly ref: ObjectRef }
   /** Whether the stacks of `dependsOn` have rolled out. */
-  | { readonly ask: "stacks"; readonly ref: ObjectRef }
+  | { readonly type: "stacks"; readonly ref: ObjectRef }
   /** Fresh cluster-wide LISTs of the objects that may depend on it in lockstep. */
-  | { readonly ask: "dependents"; readonly ref: ObjectRef }
+  | { readonly type: "dependents"; readonly ref: ObjectRef }
   /** A fresh GET and a fresh LIST of its pods. */
-  | { readonly ask: "rollout"; readonly ref: ObjectRef }
+  | { readonly type: "rollout"; readonly ref: ObjectRef }
   /** A fresh LIST of the pods in the namespace `key`, and of their controllers. */
-  | { readonly ask: "pods"; readonly ref: ObjectRef; readonly key: string }
+  | { readonly type: "pods"; readonly ref: ObjectRef; readonly key: string }
   /** The last Warning Event about a stalled custom resource. */
-  | { readonly ask: "warning"; readonly ref: ObjectRef; readonly key: string; readonly uid: string }
+  | {
+      readonly type: "warning";
+      readonly ref: ObjectRef;
+      readonly key: string;
+      readonly uid: string;
+    }
   /** A dry-run apply. */
   | {
-      readonly ask: "dry-run";
+      readonly type: "dry-run";
       readonly ref: ObjectRef;
       readonly key: string;
       readonly body: JsonObject;
     }
   /** A dry-run create under a generated name. */
   | {
-      readonly ask: "probe";
+      readonly type: "probe";
       readonly ref: ObjectRef;
       readonly key: string;
       readonly body: JsonObject;
     }
   /** A fresh GET at another API version than the one that is read. */
-  | { readonly ask: "at-version"; readonly ref: ObjectRef; readonly key: string }
+  | { readonly type: "at-version"; readonly ref: ObjectRef; readonly key: string }
   /** The version of a target outside the cluster. */
-  | ({ readonly ask: "external" } & ExternalTarget)
+  | ({ readonly type: "external" } & ExternalTarget)
   /** A fresh GET of a Secret or ConfigMap that a workload uses. */
-  | { readonly ask: "source"; readonly ref: ObjectRef }
+  | { readonly type: "source"; readonly ref: ObjectRef }
   /** The object's manifest at an earlier commit; with `digest`, as the inputs of that time rendered it. */
   | {
-      readonly ask: "manifest-at";
+      readonly type: "manifest-at";
       readonly ref: ObjectRef;
       readonly commit: string;
       readonly digest?: string | undefined;
@@ -142,17 +147,17 @@ export interface ObjectPlan {
   /** Whether the step replaces pods; `undefined` if that is unknown or the object has none. */
   readonly restartsPods?: boolean | undefined;
   readonly pending?: PendingChange | undefined;
-  readonly refusal: WriteError | undefined;
+  readonly error: WriteError | undefined;
   readonly cause: StallCause | undefined;
   readonly mode: ChosenMode;
   /** Set while a label or annotation on the live object stops all writes. */
   readonly skip: Skip | undefined;
   readonly step: WriteStep | undefined;
-  readonly answer: AcknowledgeStep | undefined;
+  readonly acknowledge: AcknowledgeStep | undefined;
   /** The foreign changes that the step reverts. */
   readonly revertedChanges: readonly ForeignChange[];
   /** The fought-over paths that are no longer reverted. */
-  readonly left: UnenforcedPaths;
+  readonly unenforced: UnenforcedPaths;
   /**
    * Its write waits only for another step of this plan. The next pass follows at once and plans it.
    */
@@ -197,9 +202,9 @@ export interface Plan {
   /** The hook state to record before any step is executed; `undefined` keeps the recorded one. */
   readonly hookState?: string | undefined;
   /** The external targets that the plan depends on. */
-  readonly outside: readonly ExternalTarget[];
+  readonly externalTargets: readonly ExternalTarget[];
   /** Warnings about manifests and configuration. */
-  readonly lints: readonly Warning[];
+  readonly warnings: readonly Warning[];
   /** Epoch milliseconds at which time alone may change the decision; `undefined`: only events can. */
   readonly requeueAtMs: number | undefined;
 }
@@ -267,12 +272,17 @@ export function isBlocked({ blockers }: ObjectPlan): boolean {
 
 /** Whether there is anything to do, wait for or report beyond the object's status. */
 export function isActive(plan: ObjectPlan): boolean {
-  const { step, answer, refusal, requeueAtMs, nextHistory: learned } = plan;
+  const { step, acknowledge, error, requeueAtMs, nextHistory } = plan;
   return (
     (plan.action !== "keep" && plan.action !== "skip") ||
-    (step ?? answer ?? refusal ?? requeueAtMs ?? learned.refused ?? learned.fights.whole) !==
-      undefined ||
-    plan.blockers.length + plan.drifts.length + plan.left.size + learned.conflictCount > 0 ||
+    (step ??
+      acknowledge ??
+      error ??
+      requeueAtMs ??
+      nextHistory.refused ??
+      nextHistory.fights.whole) !== undefined ||
+    plan.blockers.length + plan.drifts.length + plan.unenforced.size + nextHistory.conflictCount >
+      0 ||
     plan.isDriftUnknown ||
     plan.waitsForNextPass
   );

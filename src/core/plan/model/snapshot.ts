@@ -92,7 +92,7 @@ export interface OtherStack {
    * The rollout statuses from its last pass: `undefined` before the first, and empty if this
    * process does not run it.
    */
-  readonly readings: ReadonlyMap<ObjectKey, RolloutStatus> | undefined;
+  readonly rollouts: ReadonlyMap<ObjectKey, RolloutStatus> | undefined;
   /** The keys of `readings` whose objects may refer to others. If undefined, all readings are searched. */
   readonly referring?: ReadonlySet<ObjectKey> | undefined;
   /**
@@ -156,7 +156,7 @@ export interface Snapshot {
   /** Keys of objects that carry our part-of label, owned by our own Apply entry. */
   readonly members: ReadonlySet<ObjectKey>;
   /** Kinds of the stack's members that cannot be listed now, with the reason. */
-  readonly unlisted: ReadonlyMap<string, string>;
+  readonly listFailed: ReadonlyMap<string, string>;
   /**
    * Kinds that are not in Git, may have members, and that the agent is forbidden to list, with the
    * reason.
@@ -176,7 +176,7 @@ export interface Snapshot {
      */
     readonly replicasPaths?: ReadonlyMap<string, string>;
     /** Namespaces in which they cannot be listed, with the reason. */
-    readonly unlisted: ReadonlyMap<string, string>;
+    readonly listFailed: ReadonlyMap<string, string>;
   };
   /** The Secrets and ConfigMaps that the stack's workloads use. */
   readonly sources?: ConfigSourceView;
@@ -187,12 +187,12 @@ export interface Snapshot {
   /** The stacks of `dependsOn` that have not rolled out. */
   readonly stackWaits?: readonly StackWait[] | "unread";
   /** The other stacks of the config. */
-  readonly siblings: readonly OtherStack[];
+  readonly otherStacks: readonly OtherStack[];
   /**
    * The objects for which the other stacks' repositories were checked since this revision became
    * active.
    */
-  readonly heard: ReadonlyMap<ObjectKey, StackCheck>;
+  readonly stackChecks: ReadonlyMap<ObjectKey, StackCheck>;
   /**
    * Results of this pass's `dependents` queries: the objects that may depend on one that is about
    * to be downgraded.
@@ -201,7 +201,7 @@ export interface Snapshot {
   /** The revision for which a user confirmed the prune, or empty. */
   readonly confirmedPrune: string;
   /** The rollout status of observed objects. A fresh read replaces the cached one. */
-  readonly readings: ReadonlyMap<ObjectKey, RolloutStatus>;
+  readonly rollouts: ReadonlyMap<ObjectKey, RolloutStatus>;
   /** The results of external targets, by `externalKey`. */
   readonly external: ReadonlyMap<string, ExternalStatus>;
   /** Objects that were read with a GET in this pass. */
@@ -219,7 +219,7 @@ export interface Snapshot {
   readonly probes: ReadonlyMap<string, ProbeResult>;
   /** Results of `at-version` queries, by key. */
   readonly versions: ReadonlyMap<string, Observation>;
-  readonly memory: ReadonlyMap<ObjectKey, ObjectHistory>;
+  readonly history: ReadonlyMap<ObjectKey, ObjectHistory>;
   /** Whether an earlier run of the agent verified an object with these values. */
   readonly hasReceipt?: ReceiptCheck;
 }
@@ -233,7 +233,7 @@ export function manifestAtKey(key: ObjectKey, commit: string, digest?: string): 
 
 export type DryRunResult =
   | { readonly kind: "accepted"; readonly object: JsonObject }
-  | { readonly kind: "refused"; readonly refusal: WriteError };
+  | { readonly kind: "refused"; readonly error: WriteError };
 
 export type ProbeResult =
   | { readonly kind: "clean"; readonly object: JsonObject }
@@ -295,7 +295,7 @@ export interface ObjectHistory {
   readonly refused:
     | {
         readonly desiredHash: string;
-        readonly refusal: WriteError;
+        readonly error: WriteError;
         readonly attempts: number;
         readonly retryAtMs: number;
         /**
@@ -379,7 +379,7 @@ export const NO_HISTORY: ObjectHistory = {
 /** The objects that may depend on one object, from fresh cluster-wide lists. */
 export interface FoundDependents {
   readonly objects: readonly JsonObject[];
-  readonly unseen: readonly UnlistedKind[];
+  readonly listFailed: readonly UnlistedKind[];
 }
 
 /** A kind that may have dependents and could not be listed. */
@@ -403,9 +403,9 @@ export function belongsToStack(
 /** An object's rollout status, with the configured health rule of its kind. */
 export function findStatusWithHealthRule(
   key: ObjectKey,
-  { readings, rules, memos }: Snapshot,
+  { rollouts, rules, memos }: Snapshot,
 ): RolloutStatus | undefined {
-  const rollout = readings.get(key);
+  const rollout = rollouts.get(key);
   if (rollout === undefined || rules.health.size === 0) return rollout;
   const rule = rules.health.get(kindKey(idOf(rollout.object)));
   return rule === undefined ? rollout : memos.call(withRule, rollout, rule);

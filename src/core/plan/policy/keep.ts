@@ -12,7 +12,7 @@ import type { Snapshot } from "../model/snapshot.ts";
 /** Why an orphan is kept instead of pruned; `undefined` if it may be pruned. */
 export function findKeepReason(
   object: JsonObject,
-  { desired, memory: history, nowMs, rules, siblings: otherStacks }: Snapshot,
+  { desired, history, nowMs, rules, otherStacks }: Snapshot,
 ): string | undefined {
   const id = idOf(object);
   if (desired.skipped?.has(objectKey(id)) === true) {

@@ -39,15 +39,15 @@ export function findOwner(live: JsonObject, rules: StackRules): Owner {
 export interface OwnedObject {
   readonly live: JsonObject | undefined;
   readonly owner: Owner;
-  readonly memory: ObjectHistory;
+  readonly history: ObjectHistory;
 }
 
 /**
  * Whether Git takes an object over from the stack that owns it. `asking`: the manifests at these
- * commits are needed first. `unheard`: the other stack's repository has to be checked first.
+ * commits are needed first. `unchecked`: the other stack's repository has to be checked first.
  */
 export type TakeOver =
-  | { readonly kind: "not-wanted" | "wanted" | "done" | "unheard" }
+  | { readonly kind: "not-wanted" | "wanted" | "done" | "unchecked" }
   | { readonly kind: "asking"; readonly commits: readonly string[] };
 
 /**
@@ -58,7 +58,7 @@ export type TakeOver =
  */
 export function findTakeOver(
   manifest: Manifest,
-  { live, owner, memory: history }: OwnedObject,
+  { live, owner, history }: OwnedObject,
   snapshot: Snapshot,
 ): TakeOver {
   if (live === undefined || owner.kind !== "other") return { kind: "not-wanted" };
@@ -86,8 +86,8 @@ export function findTakeOver(
 function findMove(
   { id }: Manifest,
   partOf: string,
-  { rules, siblings: otherStacks, heard }: Snapshot,
-): "wanted" | "unheard" | "stays" {
+  { rules, otherStacks, stackChecks }: Snapshot,
+): "wanted" | "unchecked" | "stays" {
   if (rules.earlierSets.has(partOf)) return "wanted";
   // Objects of a renamed stack may still carry its earlier name.
   const otherStack = otherStacks.find(
@@ -96,7 +96,7 @@ function findMove(
   if (otherStack === undefined) return "stays";
   const key = objectKey(id);
   if (otherStack.keys?.has(key) === false) return "wanted";
-  return heard.has(key) ? "stays" : "unheard";
+  return stackChecks.has(key) ? "stays" : "unchecked";
 }
 
 function takeOverIn(manifest: Manifest): string | undefined {
@@ -120,10 +120,10 @@ function manifestAt(
  * @returns `undefined` if no owner is known.
  */
 export function findUnlabelledOwner(
-  seen: { readonly key: ObjectKey; readonly live: JsonObject; readonly memory: ObjectHistory },
-  { rules, siblings: otherStacks }: Pick<Snapshot, "rules" | "siblings">,
+  seen: { readonly key: ObjectKey; readonly live: JsonObject; readonly history: ObjectHistory },
+  { rules, otherStacks }: Pick<Snapshot, "rules" | "otherStacks">,
 ): Owner | undefined {
-  if (seen.memory.appliedRevision !== "") return undefined;
+  if (seen.history.appliedRevision !== "") return undefined;
   const otherStack = otherStacks.find(({ keys }) => keys?.has(seen.key) === true);
   if (otherStack === undefined) return undefined;
   const isApplied = [rules.manager, ...rules.renamedFrom].some(

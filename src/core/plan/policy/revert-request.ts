@@ -18,7 +18,7 @@ export interface RevertRequest {
   /** `undefined` if the annotation is invalid. */
   readonly scope: RevertScope | undefined;
   /** Why it is invalid, and what is expected; otherwise empty. */
-  readonly fault: string;
+  readonly error: string;
   /** The field manager that set the annotation; empty if unknown. */
   readonly by: string;
 }
@@ -29,7 +29,7 @@ interface RevertInputs {
   readonly rules: Pick<StackRules, "manager">;
   readonly mode: Pick<ChosenMode, "mode">;
   /** An accepted request stays valid after the revert has removed the named manager's entry. */
-  readonly memory: Pick<ObjectHistory, "acceptedRevertManager">;
+  readonly history: Pick<ObjectHistory, "acceptedRevertManager">;
 }
 
 /**
@@ -38,21 +38,21 @@ interface RevertInputs {
  */
 export function findRevertRequest(
   live: JsonObject | undefined,
-  { rules, mode, memory: history }: RevertInputs,
+  { rules, mode, history }: RevertInputs,
 ): RevertRequest | undefined {
   const text = live === undefined ? undefined : annotationOf(live, CONTROL_KEYS.revert)?.trim();
   if (live === undefined || text === undefined) return undefined;
   const { entries } = readManagerEntries(live);
   const by = maskCredentials(attribute(findOwners(live, PATH)).manager);
-  if (text === "all") return { scope: "all", fault: "", by };
+  if (text === "all") return { scope: "all", error: "", by };
   const others = entries.filter(
     (entry) => !isOwnEntry(entry, rules.manager) && !isReleaseMarker(entry),
   );
   const names = [...new Set(others.map(({ manager }) => manager))].toSorted();
   const isAccepted = mode.mode === "enforce" || text === history.acceptedRevertManager;
   const isKnown = isAccepted || names.includes(text);
-  if (text !== "" && isKnown) return { scope: { manager: text }, fault: "", by };
-  return { scope: undefined, fault: describeInvalidRequest(text, names), by };
+  if (text !== "" && isKnown) return { scope: { manager: text }, error: "", by };
+  return { scope: undefined, error: describeInvalidRequest(text, names), by };
 }
 
 function describeInvalidRequest(text: string, names: readonly string[]): string {

@@ -40,10 +40,10 @@ export function findAddressSuccessors(
   return { value: successors, queries };
 }
 
-function isRejectedService({ ref, refusal, blockers, mode }: ObjectPlan): boolean {
+function isRejectedService({ ref, error, blockers, mode }: ObjectPlan): boolean {
   return (
     kindKey(ref.id) === "Service" &&
-    refusal?.code === "invalid" &&
+    error?.code === "invalid" &&
     blockers.length === 0 &&
     mode.mode === "enforce"
   );

@@ -22,7 +22,7 @@ export function needsResourceOf(
   orphan: JsonObject,
   { snapshot }: PlanContext,
 ): boolean {
-  const rollout = snapshot.readings.get(objectKey(plan.ref.id));
+  const rollout = snapshot.rollouts.get(objectKey(plan.ref.id));
   if (rollout === undefined || podTemplateOrPodOf(orphan) === undefined) return false;
   const { reason = "", message = "" } = findStallCause(rollout) ?? {};
   const ports = hostPortsOf(orphan);
@@ -69,8 +69,8 @@ export function findCapacityDeadlock(
   const key = objectKey(plan.ref.id);
   if (podTemplateOrPodOf(orphan) === undefined || id.namespace !== plan.ref.id.namespace)
     return undefined;
-  const rollout = snapshot.readings.get(key);
-  const cause = plan.refusal?.message ?? (rollout && findStallCause(rollout))?.message ?? "";
+  const rollout = snapshot.rollouts.get(key);
+  const cause = plan.error?.message ?? (rollout && findStallCause(rollout))?.message ?? "";
   const isAntiAffine =
     cause.includes("anti-affinity") &&
     rollout !== undefined &&

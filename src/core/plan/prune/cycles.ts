@@ -82,7 +82,7 @@ export function findCycleBreakers(
 }
 
 /** Leaves out objects that are back in that stack's Git since its last pass. */
-function findWaiting({ keys, waiting, readings }: OtherStack): [ObjectKey, readonly ObjectKey[]][] {
+function findWaiting({ keys, waiting, rollouts }: OtherStack): [ObjectKey, readonly ObjectKey[]][] {
   if (keys === undefined) return [];
-  return [...waiting].filter(([key]) => !keys.has(key) && readings?.has(key) === true);
+  return [...waiting].filter(([key]) => !keys.has(key) && rollouts?.has(key) === true);
 }

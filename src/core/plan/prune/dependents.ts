@@ -59,7 +59,7 @@ export function findLiveDependents(
   context: PlanContext,
   orphans: ReadonlyMap<ObjectKey, Orphan>,
 ): LiveDependents {
-  const { desired, rules, siblings: otherStacks } = context.snapshot;
+  const { desired, rules, otherStacks } = context.snapshot;
   const live = context.select(selectLive);
   const others = otherStacks.flatMap(({ name, manifests, associations }) => [
     name,
@@ -115,7 +115,7 @@ interface WantedSet {
 
 /** The manifests of this stack and of the others, each with its configured associations. */
 function wantedSets({ snapshot }: PlanContext): readonly WantedSet[] {
-  const { desired, rules, siblings: otherStacks } = snapshot;
+  const { desired, rules, otherStacks } = snapshot;
   const own = new Set(desired.manifests.map(({ id }) => objectKey(id)));
   const others = otherStacks.map(({ name, manifests, associations }) => ({
     stack: name,

@@ -160,7 +160,7 @@ function isNewLoadBalancer(
     [body, orphan].every((each) => textAt(each, "spec", "type") === "LoadBalancer") &&
     isJsonEqual(selectorOf(body) ?? null, selectorOf(orphan) ?? null) &&
     (address === undefined || address !== textAt(orphan, "spec", "loadBalancerIP")) &&
-    context.decided.get(objectKey(id))?.refusal === undefined
+    context.decided.get(objectKey(id))?.error === undefined
   );
 }
 

@@ -67,7 +67,7 @@ export function buildPruneInputs(
       const waits = prunable.map(
         ({ key }) => [key, findOrphanWaits(key, graph)?.waits ?? []] as const,
       );
-      return findCycleBreakers(new Map(waits), context.snapshot.siblings);
+      return findCycleBreakers(new Map(waits), context.snapshot.otherStacks);
     }),
     orderError: dependents.problem,
     queries,

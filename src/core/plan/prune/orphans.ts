@@ -53,7 +53,7 @@ function explainKeptByMode(
   orphan: Omit<Orphan, "keep">,
   context: PlanContext,
 ): Queried<string | undefined> {
-  const { memory: history, rules } = context.snapshot;
+  const { history, rules } = context.snapshot;
   const { id } = orphan.ref;
   const known = history.get(orphan.key)?.ownMode;
   if (known !== undefined) {
@@ -91,6 +91,6 @@ export function selectUnreadable(
 ): string | undefined {
   const observation = snapshot.observations.get(key);
   if (observation?.kind !== "unreadable") return undefined;
-  const wasApplied = snapshot.members.has(key) || (states.get(key)?.memory.uid ?? "") !== "";
+  const wasApplied = snapshot.members.has(key) || (states.get(key)?.history.uid ?? "") !== "";
   return wasApplied ? observation.reason : undefined;
 }

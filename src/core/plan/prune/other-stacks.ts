@@ -33,16 +33,16 @@ export function findOtherStackUses(
   { snapshot, states }: PlanContext,
   orphans: ReadonlyMap<ObjectKey, Orphan>,
 ): readonly OtherStackUse[] {
-  return snapshot.siblings.flatMap((otherStack) => {
-    const live = [...(otherStack.readings ?? [])].filter(
+  return snapshot.otherStacks.flatMap((otherStack) => {
+    const live = [...(otherStack.rollouts ?? [])].filter(
       ([key, { object }]) =>
         belongsToStack(object, otherStack) && !orphans.has(key) && !states.has(key),
     );
     if (live.length === 0) return [];
-    const readings = live.map(([, rollout]) => rollout);
-    const named = findReferences(otherStack, readings, orphans);
+    const rollouts = live.map(([, rollout]) => rollout);
+    const named = findReferences(otherStack, rollouts, orphans);
     const known = new Set(named.map(pairOf));
-    const running = findRolloutUses(otherStack, readings, orphans, snapshot.memos);
+    const running = findRolloutUses(otherStack, rollouts, orphans, snapshot.memos);
     return [...named, ...running.filter((each) => !known.has(pairOf(each)))];
   });
 }
@@ -53,10 +53,10 @@ function pairOf({ target, by }: OtherStackUse): string {
 
 function findReferences(
   { name, associations }: OtherStack,
-  readings: readonly RolloutStatus[],
+  rollouts: readonly RolloutStatus[],
   orphans: ReadonlyMap<ObjectKey, Orphan>,
 ): readonly OtherStackUse[] {
-  const live = readings.map(({ object }) => graphObject(object));
+  const live = rollouts.map(({ object }) => graphObject(object));
   const orphanObjects = [...orphans.values()].map(({ object }) => graphObject(object));
   const { edges } = findEdges(
     indexObjects([...live, ...orphanObjects]),
@@ -73,7 +73,7 @@ function findReferences(
 
 function findRolloutUses(
   { name }: OtherStack,
-  readings: readonly RolloutStatus[],
+  rollouts: readonly RolloutStatus[],
   orphans: ReadonlyMap<ObjectKey, Orphan>,
   memos: Memos,
 ): readonly OtherStackUse[] {
@@ -81,7 +81,7 @@ function findRolloutUses(
     ([, { ref }]) => ref.id.group === "" && USED_BY_PODS.has(ref.id.kind),
   );
   if (used.length === 0) return [];
-  const rolling = readings.filter((each) => memos.call(isRolling, each));
+  const rolling = rollouts.filter((each) => memos.call(isRolling, each));
   return rolling.flatMap(({ object }) => {
     const id = idOf(object);
     const by = objectKey(id);

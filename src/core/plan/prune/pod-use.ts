@@ -31,7 +31,7 @@ export function listPods(
 ): Queried<ListedPods> {
   const listed = context.snapshot.pods?.get(namespace);
   return listed === undefined
-    ? { value: "unreadable", queries: [{ ask: "pods", ref, key: namespace }] }
+    ? { value: "unreadable", queries: [{ type: "pods", ref, key: namespace }] }
     : answered(listed);
 }
 

@@ -131,17 +131,17 @@ function isAtRest(plan: ObjectPlan, context: PlanContext): boolean {
 }
 
 function mayBeBehind({ ref }: ObjectPlan, { snapshot }: PlanContext): boolean {
-  const rollout = snapshot.readings.get(objectKey(ref.id));
+  const rollout = snapshot.rollouts.get(objectKey(ref.id));
   return rollout !== undefined && mayRunOlderSpec(rollout);
 }
 
 /** Applied and unhealthy, with nothing older known to run. For a custom resource, `findPossibleUse` looks closer. */
 function isOnlyUnready(
-  { ref, phase, refusal, version }: ObjectPlan,
+  { ref, phase, error, version }: ObjectPlan,
   { snapshot }: PlanContext,
 ): boolean {
-  if ((phase !== "ApplyingChanges" && phase !== "Stalled") || refusal !== undefined) return false;
-  const rollout = snapshot.readings.get(objectKey(ref.id));
+  if ((phase !== "ApplyingChanges" && phase !== "Stalled") || error !== undefined) return false;
+  const rollout = snapshot.rollouts.get(objectKey(ref.id));
   return (
     rollout !== undefined &&
     (!isBuiltInKind(rollout.object) || !mayRunOlderSpec(rollout)) &&
@@ -203,8 +203,8 @@ function findPossibleUse(
   context: PlanContext,
 ): PossibleUse | undefined {
   const id = idOf(orphan);
-  const { readings, memos } = context.snapshot;
-  const rollout = readings.get(objectKey(plan.ref.id));
+  const { rollouts, memos } = context.snapshot;
+  const rollout = rollouts.get(objectKey(plan.ref.id));
   if (rollout === undefined) return useIf(true);
   if (isBuiltInKind(rollout.object)) return findWorkloadUse(plan, rollout, orphan, context);
   // It is unknown which spec an operator runs, so this checks the known specs and the pods.

@@ -114,7 +114,7 @@ function observeSources(
 ): MarkDecision {
   const { item, seen } = inputs;
   if (item.lastApplied.kind === "known" || item.mode.mode === "enforce") return decided;
-  const known = recallSources(item.memory.recordedSources, inputs.present);
+  const known = recallSources(item.history.recordedSources, inputs.present);
   const sources = seen.map(({ now }) => now);
   return decide(inputs, sources, known, context);
 }
@@ -142,7 +142,7 @@ function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
   const { isSinglePass = false, nowMs, rules } = context.snapshot;
   const known = { decided, isAlone, ...NOT_DUE };
   if (decided.changed.length === 0) return known;
-  const dueAtMs = (item.memory.sourcesChangedAtMs ?? nowMs) + rules.restarts.windowMs;
+  const dueAtMs = (item.history.sourcesChangedAtMs ?? nowMs) + rules.restarts.windowMs;
   const isOver = isSinglePass || nowMs >= dueAtMs;
   if (!isAlone) return { ...known, dueAtMs, isDue: true };
   if (!isOver || isSourceBeingWritten(seen)) return { ...known, dueAtMs };
@@ -153,7 +153,7 @@ function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
 }
 
 function findRestartDeferral(
-  { memory: history }: ObjectState,
+  { history }: ObjectState,
   changed: readonly ObjectKey[],
   { snapshot: { nowMs, rules } }: PlanContext,
 ): number | undefined {
@@ -163,7 +163,8 @@ function findRestartDeferral(
 
 /** A workload that was never applied takes the current content as its baseline. */
 function findKnownMarks({ item, present }: RestartInputs): RestartMarks | undefined {
-  if (item.lastApplied.kind === "known") return recallSources(item.memory.recordedSources, present);
+  if (item.lastApplied.kind === "known")
+    return recallSources(item.history.recordedSources, present);
   return item.lastApplied.kind === "none" ? present && withoutBaselines(present) : present;
 }
 
@@ -272,8 +273,8 @@ function isTemplateChanging(item: ObjectState, template: readonly string[]): boo
  * for a stalled rollout, which the new content may fix, or for one that waits for a user.
  */
 function mustWaitForRollout(item: ObjectState, context: PlanContext): boolean {
-  const { readings, rules } = context.snapshot;
-  const rollout = readings.get(item.key);
+  const { rollouts, rules } = context.snapshot;
+  const rollout = rollouts.get(item.key);
   if (rules.restarts.duringRollout !== "wait" || rollout === undefined) return false;
   if (item.live === undefined || isPausedByStrategy(item.live)) return false;
   return phaseOfRollout(item, rollout, context).phase === "ApplyingChanges";

@@ -53,9 +53,9 @@ export function findSource(
 
 /** The object after a step: the result of its dry run, or the manifest for a create without one. */
 function predictContent(step: WriteStep, { snapshot }: PlanContext): JsonObject | undefined {
-  const answer = snapshot.dryRuns.get(preflightKey(objectKey(step.ref.id), step.desiredHash));
-  const isCurrent = answer?.kind === "accepted" && step.why !== "revert";
-  if (isCurrent) return answer.object;
+  const result = snapshot.dryRuns.get(preflightKey(objectKey(step.ref.id), step.desiredHash));
+  const isCurrent = result?.kind === "accepted" && step.why !== "revert";
+  if (isCurrent) return result.object;
   return step.live === undefined ? step.desired : undefined;
 }
 
@@ -100,7 +100,7 @@ function stateOfUnlisted(
   if (sources?.lists.get(listKey(id)) !== "") return { kind: "unknown" };
   if (rules.restarts.watch === "all") return { kind: "absent" };
   if (needsDirectRead(used, consumer, context)) {
-    requestQuery(context, { ask: "source", ref: { id, apiVersion: "v1" } });
+    requestQuery(context, { type: "source", ref: { id, apiVersion: "v1" } });
   }
   return { kind: "unknown" };
 }
@@ -174,5 +174,5 @@ export function findSourceQueries(
   if (mode.mode !== "enforce") return [];
   return [...(restart.isDue ? restart.live : []), ...restart.missing]
     .filter((id) => context.snapshot.sources?.read.get(objectKey(id))?.isFresh !== true)
-    .map((id) => ({ ask: "source", ref: { id, apiVersion: "v1" } }));
+    .map((id) => ({ type: "source", ref: { id, apiVersion: "v1" } }));
 }

@@ -56,7 +56,7 @@ export function describeStuckPod(
   snapshot: Snapshot,
 ): readonly Condition[] {
   if (phase !== "ApplyingChanges" || progress === undefined) return [];
-  const rollout = snapshot.readings.get(key);
+  const rollout = snapshot.rollouts.get(key);
   // The phase of a custom resource already says what it waits for.
   if (rollout === undefined || !isBuiltInKind(rollout.object)) return [];
   const cause = findStallCause(rollout);
@@ -106,9 +106,9 @@ function unmarkedConditions(item: ObjectState, decision: Decision): readonly Con
 /** Drift is reverted to the last applied state. Without that, only the pending change could undo an edit. */
 function unprotectedConditions(
   { lastApplied, mode }: ObjectState,
-  { blockers, refusal }: Decision,
+  { blockers, error }: Decision,
 ): readonly Condition[] {
-  const isHeld = blockers.length > 0 || refusal !== undefined;
+  const isHeld = blockers.length > 0 || error !== undefined;
   if (lastApplied.kind !== "lost" || mode.mode !== "enforce" || !isHeld) return [];
   const message = `edits are not reverted until its pending change is applied, because its last applied state cannot be rebuilt from commit ${shortCommit(lastApplied.revision)}; if that commit was removed, push it again`;
   return [{ type: "Unprotected", message }];
@@ -159,10 +159,7 @@ function outdatedConditions(item: ObjectState): readonly Condition[] {
  * Explains why an object without known drift is not in sync. Repeated conflicts are reported by
  * `describeFight` instead.
  */
-function unsettledConditions(
-  { memory: history }: ObjectState,
-  { drift }: Decision,
-): readonly Condition[] {
+function unsettledConditions({ history }: ObjectState, { drift }: Decision): readonly Condition[] {
   if (history.conflictCount >= CONFLICTS_MAX || !drift.isDriftUnknown) return [];
   const message = "it was modified during the drift check; drift is unknown until the next pass";
   return [{ type: "Drifted", message }];
@@ -189,20 +186,20 @@ export function acknowledgeRevertRequest(item: ObjectState, decision: Decision):
   if (live === undefined || request?.scope === undefined) return decision;
   if (decision.hasQueries || decision.waitsForNextPass || !isRequestFulfilled(item, decision))
     return decision;
-  return { ...decision, answer: { ref, live } };
+  return { ...decision, acknowledge: { ref, live } };
 }
 
 function isRequestFulfilled(item: ObjectState, { drift, step }: Decision): boolean {
   if (step !== undefined && !isBookkeeping(step)) return step.why !== "recreate";
   // The request stays while the last applied state or the drift is unknown.
-  const isKnown = item.lastApplied.kind === "known" && drift.refusal === undefined;
+  const isKnown = item.lastApplied.kind === "known" && drift.error === undefined;
   return isKnown && !drift.isDriftUnknown && findReverted(drift, revertScopeOf(item)).length === 0;
 }
 
 function outcomeOf(item: ObjectState, decision: Decision): string {
   if (decision.isSkipped) return "deferred while the object is skipped";
   if (decision.step !== undefined && !isBookkeeping(decision.step)) return "reverting now";
-  if (decision.answer !== undefined) return "there is no drift to revert";
+  if (decision.acknowledge !== undefined) return "there is no drift to revert";
   if (decision.blockers.length > 0) return "it waits for a gate";
   const isUnknown = isRevertRequested(item) && item.lastApplied.kind !== "known";
   return isUnknown
@@ -225,7 +222,7 @@ const ANNOTATIONS = [...GIT_ONLY, prune, revert, skipUntil];
 function findInvalidKeys(item: ObjectState): readonly string[] {
   const { live, request, isOwnedByOther } = item;
   if (live === undefined || isOwnedByOther) return [];
-  const error = request?.fault ?? "";
+  const error = request?.error ?? "";
   const pruneError = findPruneAnnotationError(live);
   return [
     ...(error === "" ? [] : [error]),

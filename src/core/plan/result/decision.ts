@@ -11,12 +11,12 @@ export interface Decision {
   readonly step: WriteStep | undefined;
   /** Only for a diff: the step of a held change, once its gates open. */
   readonly heldStep?: WriteStep;
-  readonly answer: AcknowledgeStep | undefined;
+  readonly acknowledge: AcknowledgeStep | undefined;
   /** Which drift the step reverts. */
   readonly scope: RevertScope;
   readonly blockers: readonly Blocker[];
   readonly overrides: readonly GateOverride[];
-  readonly refusal: WriteError | undefined;
+  readonly error: WriteError | undefined;
   readonly drift: DriftDecision;
   readonly preflight: ObjectHistory["preflight"];
   /** A query is outstanding, so the decision is provisional. */
@@ -33,11 +33,11 @@ export interface Decision {
 
 export const NOTHING_DECIDED: Decision = {
   step: undefined,
-  answer: undefined,
+  acknowledge: undefined,
   scope: "all",
   blockers: [],
   overrides: [],
-  refusal: undefined,
+  error: undefined,
   drift: NO_DRIFT,
   preflight: undefined,
   hasQueries: false,

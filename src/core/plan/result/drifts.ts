@@ -73,14 +73,14 @@ function isLeftByClientSideApply({ class: kind, manager, path }: Drift): boolean
  * applied state.
  */
 function isAdopted(
-  { drift, location: place, concerns }: FoundDrift,
+  { drift, location: path, concerns }: FoundDrift,
   { step }: Decision,
   item: ObjectState,
 ): boolean {
   if (concerns !== "value") return false;
   const applied = step?.why === "change" ? step.desired : undefined;
   const git = findGitBaseline(item) ?? applied;
-  return git !== undefined && isJsonEqual(valueIn(git, place), drift.live);
+  return git !== undefined && isJsonEqual(valueIn(git, path), drift.live);
 }
 
 /**
@@ -90,8 +90,8 @@ function isAdopted(
 function compareWithGit(found: FoundDrift, item: ObjectState): FoundDrift {
   const git = findGitBaseline(item);
   if (found.concerns !== "value" || git === undefined) return found;
-  const { drift, location: place } = found;
-  const desired = valueIn(git, place);
+  const { drift, location: path } = found;
+  const desired = valueIn(git, path);
   if (isJsonEqual(desired, drift.desired)) return found;
   return { ...found, drift: { ...drift, desired, class: classOf(desired, drift.live) } };
 }
@@ -166,7 +166,7 @@ interface FightDescription {
   readonly requeueAtMs: number | undefined;
   readonly nextHistory: ObjectHistory["fights"];
   /** The paths that are no longer reverted. */
-  readonly left: UnenforcedPaths;
+  readonly unenforced: UnenforcedPaths;
 }
 
 /**
@@ -178,11 +178,11 @@ export function describeFight(
   decision: Decision,
   snapshot: Snapshot,
 ): FightDescription {
-  const { memory: history } = item;
+  const { history } = item;
   const { rules, nowMs } = snapshot;
-  const learned = decision.fight?.fights ?? history.fights;
-  const left = findUnenforcedPaths(item, learned, snapshot);
-  const listed = listFights(learned, { rules: rules.fights, nowMs, left });
+  const nextHistory = decision.fight?.fights ?? history.fights;
+  const unenforced = findUnenforcedPaths(item, nextHistory, snapshot);
+  const listed = listFights(nextHistory, { rules: rules.fights, nowMs, unenforced });
   const contested = listed.filter((each) => each.isContested);
   const isWaiting = decision.step === undefined && decision.fight?.isDeferred === true;
   const revertAtMs = isWaiting ? decision.fight.time.atMs : undefined;
@@ -190,8 +190,8 @@ export function describeFight(
   return {
     conditions: messages.length === 0 ? [] : [{ type: "Contested", message: messages.join("; ") }],
     requeueAtMs: earliest([revertAtMs, ...contested.map(({ endsMs }) => endsMs)]),
-    nextHistory: learned,
-    left,
+    nextHistory,
+    unenforced,
   };
 }
 

@@ -49,7 +49,7 @@ export function describePlan(
   const phase = choosePhase(item, effective, context);
   const fight = describeFight(item, decision, context.snapshot);
   const rateLimit = describeRestartRateLimit(item, context.snapshot);
-  const learned = {
+  const nextHistory = {
     progress: phase.progress,
     fights: fight.nextHistory,
     restarts: rateLimit.nextHistory,
@@ -88,18 +88,18 @@ export function describePlan(
     },
     appliedRevision: appliedRevisionOf(item, rules),
     takesOver: findPreviousManagers(item, decision, rules),
-    refusal: decision.refusal,
+    error: decision.error,
     cause: phase.cause,
     mode: item.mode,
     skip: item.mode.mode === "off" ? undefined : item.skipping.skip,
     step: effective.step,
-    answer: decision.answer,
+    acknowledge: decision.acknowledge,
     revertedChanges: effective.step === undefined ? [] : (decision.fight?.foreignChanges ?? []),
-    left: fight.left,
+    unenforced: fight.unenforced,
     waitsForNextPass: decision.waitsForNextPass && isWritable(item),
     isDriftUnknown: decision.drift.isDriftUnknown,
     requeueAtMs: earliest([decision.untilMs, findRequeueTime(item, [phase, fight, rateLimit])]),
-    nextHistory: updateHistory(item, decision, learned, context.snapshot),
+    nextHistory: updateHistory(item, decision, nextHistory, context.snapshot),
   };
 }
 
@@ -120,7 +120,7 @@ function findRequeueTime(
 }
 
 function versionsOf(item: ObjectState, { snapshot }: PlanContext): VersionStatus | undefined {
-  const rollout = snapshot.readings.get(item.key);
+  const rollout = snapshot.rollouts.get(item.key);
   if (rollout === undefined) return undefined;
   return readVersions(
     rollout,
@@ -138,30 +138,27 @@ function updateHistory(
 ): ObjectHistory {
   const ownLive = findOwnLiveObject(item);
   return {
-    ...item.memory,
+    ...item.history,
     ...timed,
     verified: decision.drift.verified,
     receipt: chooseReceiptKind(item, decision.drift),
-    uid: ownLive === undefined ? item.memory.uid : uidOf(ownLive),
-    appliedDigest: readAppliedDigest(ownLive, item.memory, rules),
+    uid: ownLive === undefined ? item.history.uid : uidOf(ownLive),
+    appliedDigest: readAppliedDigest(ownLive, item.history, rules),
     appliedRevision: appliedRevisionOf(item, rules),
-    preflight: decision.preflight ?? item.memory.preflight,
+    preflight: decision.preflight ?? item.history.preflight,
     ended: recordJobEnd(item),
     ownMode: modeIn(item.manifest.body) ?? "none",
     unappliedMark: item.live && findUnappliedProtection(item.manifest.body, item.live),
     acceptedRevertManager:
       typeof item.request?.scope === "object" ? item.request.scope.manager : "",
-    refused: decision.refusal === undefined ? undefined : item.memory.refused,
+    refused: decision.error === undefined ? undefined : item.history.refused,
     sourcesChangedAtMs: findChangeTime(item, nowMs),
     recordedSources: item.restart.noted,
   };
 }
 
 /** When a changed Secret or ConfigMap was first observed. */
-function findChangeTime(
-  { memory: history, restart }: ObjectState,
-  nowMs: number,
-): number | undefined {
+function findChangeTime({ history, restart }: ObjectState, nowMs: number): number | undefined {
   return restart.changed.length === 0 ? undefined : (history.sourcesChangedAtMs ?? nowMs);
 }
 
@@ -179,7 +176,7 @@ function restartAfter({ mode, restart }: ObjectState): ObjectAction | undefined 
 }
 
 function actionWithoutWrite(item: ObjectState, decision: Decision): ObjectAction {
-  const isHeld = decision.blockers.length > 0 || decision.refusal !== undefined;
+  const isHeld = decision.blockers.length > 0 || decision.error !== undefined;
   const isMissing = item.live === undefined && item.ended === undefined;
   return isHeld || isMissing ? "hold" : "keep";
 }
@@ -197,11 +194,11 @@ const ACTIONS: Readonly<Record<WriteStep["why"], ObjectAction>> = {
 function appliedRevisionOf(item: ObjectState, rules: StackRules): string {
   const live = findOwnLiveObject(item);
   const written =
-    live === undefined ? undefined : readWrittenRevision(live, item.memory.appliedRevision, rules);
+    live === undefined ? undefined : readWrittenRevision(live, item.history.appliedRevision, rules);
   // The revision of another stack's object is kept only while Git has a take-over annotation, which
   // must not be used twice.
   const isForgotten = item.owner.kind === "other" && item.takeOver.kind === "not-wanted";
-  return written ?? (isForgotten ? "" : item.memory.appliedRevision);
+  return written ?? (isForgotten ? "" : item.history.appliedRevision);
 }
 
 /**
@@ -248,7 +245,7 @@ function findPendingChange(
   snapshot: Snapshot,
 ): PendingChange | undefined {
   const { live, manifest, lastApplied } = item;
-  const isHeld = item.isPending && (decision.blockers.length > 0 || decision.refusal !== undefined);
+  const isHeld = item.isPending && (decision.blockers.length > 0 || decision.error !== undefined);
   if (decision.isSkipped || decision.hasQueries || item.observation?.kind === "unreadable") {
     return undefined;
   }

@@ -43,13 +43,13 @@ export function choosePhase(
 ): PhaseDecision {
   if (decision.isSkipped) return plainPhase("Skipped");
   if (item.ended !== undefined) return endedPhase(item.ended);
-  if (decision.refusal !== undefined) return refusedPhase(decision.refusal);
+  if (decision.error !== undefined) return refusedPhase(decision.error);
   if (decision.blockers.length > 0) return plainPhase("DelayingChanges");
   if (item.live === undefined || isTerminating(item.live)) return plainPhase("Pending");
   if (decision.step !== undefined && !keepsDesiredState(decision.step)) {
     return plainPhase("ApplyingChanges");
   }
-  const rollout = context.snapshot.readings.get(item.key);
+  const rollout = context.snapshot.rollouts.get(item.key);
   const isWaiting = item.isPending && !isSyncedExternally(item, context.snapshot.memos);
   if (rollout === undefined || isWaiting) return plainPhase("Pending");
   return withManualSteps(
@@ -86,10 +86,10 @@ function endedPhase(ended: NonNullable<ObjectState["ended"]>): PhaseDecision {
   return { ...plainPhase("Stalled"), cause: { pod: "", reason: "Failed", message } };
 }
 
-function refusedPhase(refusal: NonNullable<Decision["refusal"]>): PhaseDecision {
+function refusedPhase(error: NonNullable<Decision["error"]>): PhaseDecision {
   return {
-    ...plainPhase(refusal.retry === "after-wait" ? "Pending" : "Stalled"),
-    cause: { pod: "", reason: refusal.code, message: refusal.message },
+    ...plainPhase(error.retry === "after-wait" ? "Pending" : "Stalled"),
+    cause: { pod: "", reason: error.code, message: error.message },
   };
 }
 
@@ -104,7 +104,7 @@ export function phaseOfRollout(
   if (verdict.kind === "ok") {
     return plainPhase(kindKey(item.manifest.id) === "Job.batch" ? "Done" : "Ready");
   }
-  const progress = trackProgress(item.memory.progress, { verdict, rollout }, context.snapshot);
+  const progress = trackProgress(item.history.progress, { verdict, rollout }, context.snapshot);
   const { sinceMs, failsAtMs, reaction } = progress;
   if (isHealthUnknown(rollout)) {
     const graceEndsAtMs = sinceMs + HEALTH_GRACE_MS;

@@ -26,10 +26,10 @@ export function restartsPods(
     takenBack: revertedPaths,
   });
   if (isReplacing === undefined) return undefined;
-  const answer = seen.snapshot.dryRuns.get(preflightKey(key, step.desiredHash));
-  if (answer?.kind !== "accepted") return undefined;
+  const acknowledge = seen.snapshot.dryRuns.get(preflightKey(key, step.desiredHash));
+  if (acknowledge?.kind !== "accepted") return undefined;
   const isReverted = revertedPaths.some((path) => path.startsWith("/spec/template"));
-  const [now, then] = [podTemplateOf(live) ?? null, podTemplateOf(answer.object) ?? null];
+  const [now, then] = [podTemplateOf(live) ?? null, podTemplateOf(acknowledge.object) ?? null];
   return isReplacing && (isReverted || !isJsonEqual(now, then));
 }
 

@@ -66,14 +66,14 @@ interface RateLimitDescription {
  * change.
  */
 export function describeRestartRateLimit(
-  { memory: history, restart }: ObjectState,
+  { history, restart }: ObjectState,
   { rules, nowMs }: Snapshot,
 ): RateLimitDescription {
   const at = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
-  const learned = recordChangedSources(history.restarts, restart.changed, at);
-  const slowed = listSlowed(learned, at);
+  const nextHistory = recordChangedSources(history.restarts, restart.changed, at);
+  const slowed = listSlowed(nextHistory, at);
   const requeueAtMs = earliest(slowed.map(({ endsMs }) => endsMs));
-  return { conditions: conditionOf(slowed), requeueAtMs, nextHistory: learned };
+  return { conditions: conditionOf(slowed), requeueAtMs, nextHistory };
 }
 
 function conditionOf([

@@ -45,7 +45,7 @@ export function explainStall(
   const uid = uidOf(object);
   const key = [uid, generationOf(object), cause.reason].join("\n");
   const warning = warnings.get(key);
-  if (warning === undefined) requestQuery(context, { ask: "warning", ref, key, uid });
+  if (warning === undefined) requestQuery(context, { type: "warning", ref, key, uid });
   return warning ? { ...cause, message: `${cause.message}; ${warning}` } : cause;
 }
 

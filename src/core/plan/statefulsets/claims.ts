@@ -82,7 +82,7 @@ export function explainOutdatedClaims(
 ): string | undefined {
   const templates = live === undefined ? [] : claimTemplatesOf(live);
   if (live === undefined || templates.length === 0) return undefined;
-  const related = context.snapshot.readings.get(key)?.related ?? [];
+  const related = context.snapshot.rollouts.get(key)?.related ?? [];
   const mismatches = findMismatches(live, templates, { related, context });
   if (mismatches.length === 0) return undefined;
   const next = mismatches.some(({ remedy }) => remedy === "none")

@@ -32,8 +32,8 @@ export function findOutageDeadlocks(
   orphans: readonly OrphanPlan[],
 ): readonly Deadlock[] {
   const rejections = findRejections(context);
-  const unlisted = orphans.flatMap((each) => findUnlistedDeadlock(each, context));
-  if (rejections.length === 0) return unlisted;
+  const listFailed = orphans.flatMap((each) => findUnlistedDeadlock(each, context));
+  if (rejections.length === 0) return listFailed;
   const configurations = [...context.select(selectConfiguration).values()];
   const rejected = rejections.flatMap((rejection): readonly Deadlock[] => {
     const configuration = configurations.find((each) => findWebhook(each, rejection.webhook));
@@ -45,7 +45,7 @@ export function findOutageDeadlocks(
     const message = `admission webhook "${rejection.webhook}" does not answer and so rejects ${what}, ${who} its own backend; ${advice}`;
     return advice === undefined ? [] : [[rejection.key, message]];
   });
-  return [...unlisted, ...rejected];
+  return [...listFailed, ...rejected];
 }
 
 function selectConfiguration(key: ObjectKey, { snapshot }: PlanContext): JsonObject | undefined {
@@ -72,7 +72,7 @@ function findBlockedBackend(
     .findPlans(isUnfinished)
     .map(({ ref }) => objectKey(ref.id))
     .filter((key) => key === service || isBackendOf(key, service, context));
-  const attempts = context.states.get(rejection.key)?.memory.refused?.attempts ?? 0;
+  const attempts = context.states.get(rejection.key)?.history.refused?.attempts ?? 0;
   if (attempts < ATTEMPTS_MAX && backends.some((key) => mayRecover(key, context))) return undefined;
   return backends.find((backend) =>
     findRejectionsBehind(backend, context).some(({ key }) => key === rejection.key),
@@ -89,7 +89,7 @@ function isBackendOf(key: ObjectKey, serviceKey: ObjectKey, { states }: PlanCont
 
 /** Its pods are starting, and nothing is known to stop them. */
 function mayRecover(key: ObjectKey, context: PlanContext): boolean {
-  const rollout = context.snapshot.readings.get(key);
+  const rollout = context.snapshot.rollouts.get(key);
   return (
     rollout !== undefined &&
     assessLiveRollout(idOf(rollout.object), context).kind === "waiting" &&
@@ -132,11 +132,11 @@ function findUnlistedDeadlock(
   { ref, action }: OrphanPlan,
   { snapshot }: PlanContext,
 ): readonly Deadlock[] {
-  if (action !== "hold" || snapshot.unlisted.size === 0) return [];
+  if (action !== "hold" || snapshot.listFailed.size === 0) return [];
   const key = objectKey(ref.id);
   const live = findLive(key, snapshot);
   const group = textAt(live, "spec", "group");
-  const kinds = [...snapshot.unlisted.keys()].filter((each) => parseKind(each).group === group);
+  const kinds = [...snapshot.listFailed.keys()].filter((each) => parseKind(each).group === group);
   if (kindKey(ref.id) === "APIService.apiregistration.k8s.io" && kinds.length > 0) {
     const message = `Deadlock: it serves ${kinds.join(", ")} itself; repair its backend, or give up these objects: kubectl delete apiservice ${ref.id.name}`;
     return [[key, message]];

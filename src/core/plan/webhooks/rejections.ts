@@ -76,19 +76,19 @@ function findRejection(key: ObjectKey, context: PlanContext): Rejection | undefi
  * The webhook error of the object's last write, or of its dry run, which is all that a preview has.
  */
 function findWriteError(
-  { key, memory: history, wanted }: ObjectState,
+  { key, history, wanted }: ObjectState,
   { snapshot }: PlanContext,
 ): string | undefined {
   const { refused } = history;
-  const answer = snapshot.dryRuns.get(preflightKey(key, wanted.hash));
-  if (answer?.kind === "accepted" || refused?.isOutdated === true) return undefined;
-  const refusal = answer?.refusal ?? refused?.refusal;
-  return refusal?.code === "webhook-failed" ? refusal.message : undefined;
+  const result = snapshot.dryRuns.get(preflightKey(key, wanted.hash));
+  if (result?.kind === "accepted" || refused?.isOutdated === true) return undefined;
+  const error = result?.error ?? refused?.error;
+  return error?.code === "webhook-failed" ? error.message : undefined;
 }
 
 /** A ReplicaSet quotes the API server's error in its `ReplicaFailure` condition. */
 function findPodError(key: ObjectKey, { snapshot }: PlanContext): string | undefined {
-  const rollout = snapshot.readings.get(key);
+  const rollout = snapshot.rollouts.get(key);
   const message = rollout && findStallCause(rollout)?.message;
   return message?.includes("failed calling webhook") === true ? message : undefined;
 }

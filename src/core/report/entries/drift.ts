@@ -48,17 +48,19 @@ export function describeFights(
   fights: ReadonlyMap<string, ObjectFights>,
   at: FightClock & {
     /** The paths that are no longer reverted, by object key. */
-    readonly left: ReadonlyMap<string, UnenforcedPaths>;
+    readonly unenforced: ReadonlyMap<string, UnenforcedPaths>;
     /** Formats epoch milliseconds as RFC 3339. */
     readonly timeText: (ms: number) => string;
   },
 ): readonly FightStatus[] {
   return [...fights]
     .flatMap(([id, each]) =>
-      listFights(each, { ...at, left: at.left.get(id) ?? NONE_UNENFORCED }).map((row) => ({
-        id,
-        row,
-      })),
+      listFights(each, { ...at, unenforced: at.unenforced.get(id) ?? NONE_UNENFORCED }).map(
+        (row) => ({
+          id,
+          row,
+        }),
+      ),
     )
     .toSorted(
       (a, b) =>

@@ -60,7 +60,7 @@ interface GitState {
   readonly desired: JsonObject;
   /** The commit that it comes from. */
   readonly revision: string;
-  readonly released: readonly UnmanagedPath[];
+  readonly unmanaged: readonly UnmanagedPath[];
 }
 
 export interface BlameInput {
@@ -84,7 +84,7 @@ export function describeBlame(input: BlameInput): Blame {
   const kept = entries.filter((entry) => managerRoleOf(entry, rules) !== "apart");
   const subresourceEntries = entries.filter((entry) => !kept.includes(entry));
   const all = kept.map(({ fields }) => fields).reduce(unionSets, EMPTY_SET);
-  const applied = git === undefined ? {} : withLiveValues(git.desired, live, git.released);
+  const applied = git === undefined ? {} : withLiveValues(git.desired, live, git.unmanaged);
   const unowned = git === undefined ? [] : findUnownedUnmanagedPaths(git, input, all);
   return {
     id: objectKey(id),
@@ -122,11 +122,11 @@ function describeField(path: FieldPath, { input, entries, applied }: FieldContex
   const hasOwn = owners.some((entry) => managerRoleOf(entry, rules) === "own");
   const isSetByGit = desired !== undefined && setsPath(desired, path);
   const isOther = isSetByGit && wanted !== undefined && !isJsonEqual(wanted, value);
-  const released = git?.released ?? [];
-  const release = findUnmanaged(released, text);
+  const unmanaged = git?.unmanaged ?? [];
+  const release = findUnmanaged(unmanaged, text);
   const object = { live, git: applied };
   const change = { path, live: value, desired: valueIn(applied, path) };
-  const where = { ...location, isSetByGit, hasOwn, release, released, object, change };
+  const where = { ...location, isSetByGit, hasOwn, release, unmanaged, object, change };
   const shownPath = showPath(input.secrets?.maskPath(text) ?? text);
   return {
     path: shownPath,
@@ -177,7 +177,7 @@ interface OwnedField {
   readonly hasOwn: boolean;
   /** The rule or controller that makes the path unmanaged. */
   readonly release?: UnmanagedPath | undefined;
-  readonly released: readonly UnmanagedPath[];
+  readonly unmanaged: readonly UnmanagedPath[];
   readonly object: ManagedObject;
   readonly change: Mismatch;
 }
@@ -195,7 +195,7 @@ function explainOwner(
   if (location.release !== undefined) return explainUnmanagedOwner(location.release, standing);
   if (standing === "own") return { standing, why: explainOwn(location) };
   const allowed = explainAllowance(entry, location, rules);
-  const inside = findUnmanagedInside(location.released, location.path);
+  const inside = findUnmanagedInside(location.unmanaged, location.path);
   if (
     inside !== undefined &&
     (allowed !== undefined || isJsonEqual(location.change.live, location.change.desired))
@@ -269,7 +269,7 @@ function findUnownedUnmanagedPaths(
   owned: FieldSet,
 ): readonly UnownedBlame[] {
   const { id, live, secrets } = input;
-  const how = { released: git.released, shape: shapeOf([owned]), choose: () => undefined };
+  const how = { unmanaged: git.unmanaged, shape: shapeOf([owned]), choose: () => undefined };
   return replaceUnmanaged(git.desired, how)
     .places.filter(({ path }) => !ownsPath(owned, path, owned))
     .map(({ path, value: wanted, by }) => {

@@ -38,7 +38,7 @@ export class ObjectStatuses {
       const known = this.#objects[this.#positions.get(id) ?? -1];
       const status = known !== undefined && dequal(known, made) ? known : made;
       if (status !== this.#objects[index]) changed.set(index, status);
-      if ((plan.step ?? plan.answer ?? plan.restartsPods) !== undefined) writing.push(index);
+      if ((plan.step ?? plan.acknowledge ?? plan.restartsPods) !== undefined) writing.push(index);
     }
     this.#plans = plans;
     this.#writing = writing;

@@ -58,7 +58,7 @@ export type StepResult =
   | { readonly kind: "written" | "deleted" | "skipped"; readonly object?: JsonObject | undefined }
   /** `isHalfDone`: the ownership transfer succeeded before the apply failed. */
   | { readonly kind: "conflict"; readonly isHalfDone?: boolean }
-  | { readonly kind: "refused"; readonly refusal: WriteError; readonly isHalfDone?: boolean };
+  | { readonly kind: "refused"; readonly error: WriteError; readonly isHalfDone?: boolean };
 
 export interface PassResult {
   readonly plan: Plan;
@@ -67,7 +67,7 @@ export interface PassResult {
   /** True for a plan that is not executed. */
   readonly isPreview?: boolean;
   /** The results of removing revert-request annotations. */
-  readonly answers?: ReadonlyMap<ObjectKey, StepResult>;
+  readonly acknowledgements?: ReadonlyMap<ObjectKey, StepResult>;
   readonly previous: StackStatus;
   /**
    * Known secret values to mask. Users may have pasted them into objects that hold no secret in
@@ -76,7 +76,7 @@ export interface PassResult {
   readonly secrets?: SecretValues;
   readonly tip: string;
   readonly problems: readonly Problem[];
-  readonly lints: readonly { readonly where: string; readonly what: string }[];
+  readonly warnings: readonly { readonly where: string; readonly what: string }[];
   readonly leftOut: readonly SkippedInput[];
   readonly suspension?: SuspensionStatus | undefined;
   /** Errors of the whole stack, from the repository or the cluster. */
@@ -159,7 +159,7 @@ function summarizeStack(
     orphans: record.plan.orphans.map((each) => summarizeOrphan(each, record)),
     cycles: record.cycles,
     problems: record.problems,
-    lints: [...record.lints, ...record.plan.lints],
+    lints: [...record.warnings, ...record.plan.warnings],
     ...describeLeftOut(record.leftOut),
     refusals,
     ...summarizeRestarts(record),
@@ -220,7 +220,7 @@ function summarizeOrphan(orphan: OrphanPlan, record: PassResult): OrphanStatus {
   return {
     id,
     action: "hold",
-    reason: maskMessage(result.refusal).message,
+    reason: maskMessage(result.error).message,
     ...mode,
     ...hook,
     ...loss,
@@ -243,7 +243,7 @@ function describeWrites(
 ): Pick<ObjectStatus, "writes"> {
   const isSent = suspension === undefined && !results.has(objectKey(plan.ref.id));
   const answers: readonly PlannedWrite[] =
-    "answer" in plan && plan.answer !== undefined ? ["answer"] : [];
+    "acknowledge" in plan && plan.acknowledge !== undefined ? ["answer"] : [];
   const writes = [...(plan.step === undefined ? [] : listWrites(plan.step)), ...answers];
   return writes.length > 0 && isSent ? { writes } : {};
 }
@@ -260,9 +260,9 @@ function describeHeldDiff({
   ref,
   pending,
   blockers,
-  refusal,
+  error,
 }: ObjectPlan): Pick<ObjectStatus, "diff"> {
-  const isHeld = blockers.length > 0 || refusal !== undefined;
+  const isHeld = blockers.length > 0 || error !== undefined;
   const diff = isHeld && pending !== undefined ? diffManifests(ref.id, pending) : undefined;
   return diff === undefined ? {} : { diff };
 }
@@ -409,9 +409,9 @@ function withDenials(
 
 function errorsOf(plan: ObjectPlan, record: PassResult): ErrorStatus[] {
   const result = resultOf(plan, record);
-  const refusal = result?.kind === "refused" ? result.refusal : plan.refusal;
-  if (refusal === undefined || result?.kind === "written") return [];
-  return [{ id: objectKey(plan.ref.id), code: refusal.code, message: refusal.message }];
+  const error = result?.kind === "refused" ? result.error : plan.error;
+  if (error === undefined || result?.kind === "written") return [];
+  return [{ id: objectKey(plan.ref.id), code: error.code, message: error.message }];
 }
 
 function resultOf(plan: ObjectPlan, record: PassResult): StepResult | undefined {
@@ -421,7 +421,8 @@ function resultOf(plan: ObjectPlan, record: PassResult): StepResult | undefined 
 /** A write that a preview only plans still counts as work to do. */
 function hasNothingToDo(plan: ObjectPlan, record: PassResult): boolean {
   const isAcknowledged =
-    plan.answer === undefined || record.answers?.get(objectKey(plan.ref.id))?.kind === "written";
+    plan.acknowledge === undefined ||
+    record.acknowledgements?.get(objectKey(plan.ref.id))?.kind === "written";
   return isAcknowledged && (plan.step === undefined || resultOf(plan, record)?.kind === "written");
 }
 

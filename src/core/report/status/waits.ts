@@ -13,12 +13,12 @@ import { belongsToStack, keysOf, type Snapshot } from "../../plan/model/snapshot
  * The other stacks that this one waits for, because they use one of its orphans or their objects
  * block one of its writes.
  */
-export function findAwaitedStacks(plan: Plan, { siblings }: Snapshot): ReadonlySet<string> {
-  const blocking = siblings.length === 0 ? [] : [...findBlocking(plan).keys()];
-  const blockingStacks = siblings.filter((sibling) =>
+export function findAwaitedStacks(plan: Plan, { otherStacks }: Snapshot): ReadonlySet<string> {
+  const blocking = otherStacks.length === 0 ? [] : [...findBlocking(plan).keys()];
+  const blockingStacks = otherStacks.filter((otherStack) =>
     blocking.some((key) => {
-      const reading = sibling.readings?.get(key);
-      return reading !== undefined && belongsToStack(reading.object, sibling);
+      const reading = otherStack.rollouts?.get(key);
+      return reading !== undefined && belongsToStack(reading.object, otherStack);
     }),
   );
   return new Set([
@@ -51,12 +51,12 @@ function findBlocking({ active }: Plan): ReadonlyMap<ObjectKey, ObjectId> {
   return new Map([...ids].map((id) => [objectKey(id), id]));
 }
 
-function isUnmanaged(key: ObjectKey, { members, siblings }: Snapshot): boolean {
-  return !members.has(key) && !siblings.some(({ readings }) => readings?.has(key) === true);
+function isUnmanaged(key: ObjectKey, { members, otherStacks }: Snapshot): boolean {
+  return !members.has(key) && !otherStacks.some(({ rollouts }) => rollouts?.has(key) === true);
 }
 
-function refOf(id: ObjectId, { readings }: Snapshot): ObjectRef | undefined {
-  const apiVersion = textAt(readings.get(objectKey(id))?.object, "apiVersion");
+function refOf(id: ObjectId, { rollouts }: Snapshot): ObjectRef | undefined {
+  const apiVersion = textAt(rollouts.get(objectKey(id))?.object, "apiVersion");
   return apiVersion === undefined ? undefined : { id, apiVersion };
 }
 
@@ -70,8 +70,8 @@ export function findUnenforcedFights({
 }: Plan): ReadonlyMap<string, UnenforcedPaths> {
   return new Map([
     ...active
-      .filter(({ left }) => left.size > 0)
-      .map(({ ref, left }) => [objectKey(ref.id), left] as const),
+      .filter(({ unenforced: left }) => left.size > 0)
+      .map(({ ref, unenforced: left }) => [objectKey(ref.id), left] as const),
     ...orphans.map(({ ref }) => [objectKey(ref.id), DROPPED] as const),
   ]);
 }

@@ -29,7 +29,7 @@ export function checkExternal(end: ResolvedEdge, requirement: ExternalRequiremen
     const presence = assessPresence(endpoint);
     if (presence.kind !== "ok") return gateOfVerdict(edge, endpoint, presence, want);
     const have =
-      external.kind === "unreachable" ? EXTERNAL_ERRORS[external.fault] : "not queried yet";
+      external.kind === "unreachable" ? EXTERNAL_ERRORS[external.error] : "not queried yet";
     return closedGate(edge, endpoint, { reason: "ExternalUnreachable", want, have });
   }
   if (requirement.want === undefined) return OPEN;

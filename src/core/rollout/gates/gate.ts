@@ -36,7 +36,7 @@ export function evaluateGate(end: ResolvedEdge, paths: VersionPaths): GateResult
   const { edge, endpoint: target } = end;
   const { gate } = edge;
   if (edge.informational || gate.kind === "lockstep") return OPEN;
-  if (target.refusal !== undefined) return rejectedGate(edge, target, target.refusal);
+  if (target.error !== undefined) return rejectedGate(edge, target, target.error);
   if (canSkipWaiting(end)) return OPEN;
   if (edge.external !== "") return externalGate(end, gate);
   switch (gate.kind) {

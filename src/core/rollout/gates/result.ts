@@ -83,6 +83,6 @@ export function unknownVersionGate(
 }
 
 /** The gate to a target whose write, or whose whole component, was rejected. */
-export function rejectedGate(edge: Edge, target: EdgeEndpoint, refusal: string): GateResult {
-  return closedGate(edge, target, { reason: "Refused", want: "applied", have: refusal });
+export function rejectedGate(edge: Edge, target: EdgeEndpoint, error: string): GateResult {
+  return closedGate(edge, target, { reason: "Refused", want: "applied", have: error });
 }

@@ -50,8 +50,8 @@ export function checkTarget(write: SkewWrite, end: ResolvedEdge, paths: VersionP
   const isChange = write.kind === "change";
   const written = parseVersion(declaredVersion(write.body, paths));
   const direction = findDirection(write, written, edge.compare, paths);
-  const refusal = isChange ? findBlockingError(end, direction, paths) : undefined;
-  if (refusal !== undefined) return rejectedGate(edge, endpoint, refusal);
+  const error = isChange ? findBlockingError(end, direction, paths) : undefined;
+  if (error !== undefined) return rejectedGate(edge, endpoint, error);
   if (endpoint.isDone === true) return OPEN;
   if (direction !== "raises" && !isChange) return OPEN;
   if (edge.external !== "") return checkExternalTarget(end, written, direction);
@@ -70,12 +70,12 @@ function findBlockingError(
   direction: Direction,
   paths: VersionPaths,
 ): string | undefined {
-  const { refusal } = endpoint;
-  if (direction !== "lowers" || endpoint.isRejectedInGit === true) return refusal;
+  const { error } = endpoint;
+  if (direction !== "lowers" || endpoint.isRejectedInGit === true) return error;
   const wanted = parseVersion(wantedVersion(endpoint, paths));
   const lowest = lowestOf(knownVersions(endpoint, { paths, trust: edge.trust }));
-  if (wanted === undefined || lowest === undefined) return refusal;
-  return compareVersions(wanted, lowest, edge.compare) < 0 ? refusal : undefined;
+  if (wanted === undefined || lowest === undefined) return error;
+  return compareVersions(wanted, lowest, edge.compare) < 0 ? error : undefined;
 }
 
 /**

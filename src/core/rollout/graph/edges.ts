@@ -54,7 +54,7 @@ export function findEdges(
       ),
       ...userEdges.problems,
     ],
-    lints: [...findUnusedNones(set, userEdges, builtIn), ...userEdges.lints],
+    warnings: [...findUnusedNones(set, userEdges, builtIn), ...userEdges.warnings],
   };
 }
 

@@ -49,9 +49,9 @@ function findAllEdges(
   const keys = [...set.byKey.keys()];
   const { early } = orderHooks(
     manifests,
-    findEdges({ ...set, outsideWaves: new Set(keys) }, catalogue).edges,
+    findEdges({ ...set, exemptFromWaves: new Set(keys) }, catalogue).edges,
   );
-  const found = findEdges({ ...set, outsideWaves: new Set([...hookKeys, ...early]) }, catalogue);
+  const found = findEdges({ ...set, exemptFromWaves: new Set([...hookKeys, ...early]) }, catalogue);
   const hooks = orderHooks(manifests, orderOf(keys, found.edges).edges);
   return {
     ...found,

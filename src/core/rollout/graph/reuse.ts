@@ -16,7 +16,7 @@ export function isGraphReusable(
 ): boolean {
   if (before.length !== input.manifests.length) return false;
   const catalogue = indexAssociations(input.associations);
-  const warned = new Set(graph.lints.map(({ where }) => where));
+  const warned = new Set(graph.warnings.map(({ where }) => where));
   return input.manifests.every((manifest, index) => {
     const old = before[index];
     if (old === manifest) return true;

@@ -21,11 +21,11 @@ const WORKLOAD_FACTS: KindFacts = { hasStatusSubresource: true, declaresObserved
  * run to completion, and ReplicaSets that are scaled down and empty or kept for a rollback.
  */
 export function findWorkloads(rollout: RolloutStatus): readonly RolloutStatus[] {
-  const { owned, object, readAtMs, source } = rollout;
+  const { owned, object, readAtMs, freshness } = rollout;
   if (owned === undefined) return [];
   const pods = owned.objects.filter((each) => workloadFamilyOf(each) === "Pod");
   const replicaSets = owned.objects.filter((each) => workloadFamilyOf(each) === "ReplicaSet");
-  const parts = { pods, replicaSets, facts: WORKLOAD_FACTS, readAtMs, source };
+  const parts = { pods, replicaSets, facts: WORKLOAD_FACTS, readAtMs, freshness };
   const workloads = owned.objects.filter((each) => workloadFamilyOf(each) !== undefined);
   const uids = new Set(workloads.map(uidOf).filter((uid) => uid !== ""));
   const { keptAnnotation = "" } = rolloutFactsOf(object);

@@ -145,7 +145,7 @@ export function mayRunOlderSpec(rollout: RolloutStatus): boolean {
   if (!ROLLING_KINDS.has(kindKey(idOf(object)))) {
     return workloadFamilyOf(object) !== "Job" && numberAt(object, "metadata", "generation") !== 1;
   }
-  const present = currentReplicaSet(rollout);
+  const currentSet = currentReplicaSet(rollout);
   // A StatefulSet recreates its pods from the old revision until the rollout reaches them.
   const [current, update] = ["currentRevision", "updateRevision"].map((key) =>
     textAt(object, "status", key),
@@ -155,7 +155,7 @@ export function mayRunOlderSpec(rollout: RolloutStatus): boolean {
     current !== update ||
     findPodRevisions(rollout).old.length > 0 ||
     ownReplicaSets(rollout).some(
-      (each) => each !== present && numberAt(each, "spec", "replicas") !== 0,
+      (each) => each !== currentSet && numberAt(each, "spec", "replicas") !== 0,
     )
   );
 }

@@ -47,15 +47,15 @@ export type ExternalResult =
   | { readonly kind: "unpolled" }
   /** A version, or `serverless`. */
   | { readonly kind: "version"; readonly version: string }
-  | { readonly kind: "unreachable"; readonly fault: ExternalErrorCode };
+  | { readonly kind: "unreachable"; readonly error: ExternalErrorCode };
 
 /** A poll result, with what the planner needs to decide whether it is still valid. */
 export interface ExternalStatus {
-  readonly answer: ExternalResult;
+  readonly result: ExternalResult;
   /** The version of the Secret that the poll used. Empty if the Secret could not be read. */
   readonly secretVersion: string;
   /** `fresh` means recent enough to open a gate. */
-  readonly source: "fresh" | "cache";
+  readonly freshness: "fresh" | "cache";
 }
 
 /**

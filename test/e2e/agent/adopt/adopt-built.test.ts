@@ -111,7 +111,7 @@ async function expectLive(
   ]);
   const [settings, web] = JSON.parse(stdout).items;
   for (const { id, path, live } of edited) {
-    const { left, value } = followPath(
+    const { unresolved: left, value } = followPath(
       id.startsWith("ConfigMap") ? settings : web,
       parsePath(path) ?? [],
     );

@@ -50,7 +50,9 @@ async function writesOfJob(stack: TestStack, mark: number): Promise<readonly str
 }
 
 function hasEnded(stack: TestStack): boolean {
-  return [...stack.stack.planning.memory.entries.values()].some(({ ended }) => ended !== undefined);
+  return [...stack.stack.planning.history.entries.values()].some(
+    ({ ended }) => ended !== undefined,
+  );
 }
 
 function phaseOf(stack: TestStack, object: JsonObject): string | undefined {

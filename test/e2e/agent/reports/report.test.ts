@@ -161,8 +161,8 @@ describeReal("The drift report in the repository", () => {
 
     const second = await readReportBranch(stack);
     expect(second.commits).toHaveLength(2);
-    const told = [...briefEntries(first.report), ...briefEntries(second.report)];
-    expect(new Set(told)).toEqual(
+    const published = [...briefEntries(first.report), ...briefEntries(second.report)];
+    expect(new Set(published)).toEqual(
       new Set(
         Array.from(
           { length: 50 },

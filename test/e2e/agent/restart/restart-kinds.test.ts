@@ -65,7 +65,7 @@ async function consumersOf(stack: TestStack): Promise<readonly string[]> {
   const id = { group: "", kind: "Secret", namespace: "", name: "db" };
   const found = await findConsumers(stack.stack, id);
   if (found.kind === "unknown") return ["unknown"];
-  return found.answer.consumers.map((each) => `${shortId(each.id)} ${each.effect}: ${each.why}`);
+  return found.consumers.consumers.map((each) => `${shortId(each.id)} ${each.effect}: ${each.why}`);
 }
 
 describeReal("Custom kinds, and kinds whose pods are not replaced", () => {

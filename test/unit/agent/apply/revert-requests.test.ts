@@ -21,10 +21,10 @@ function asking(): JsonObject {
 interface Setting {
   readonly outcome?: (live: JsonObject) => Outcome;
   readonly mayWrite?: boolean;
-  readonly refusal?: ClusterError["code"];
+  readonly error?: ClusterError["code"];
 }
 
-async function answer({ outcome, mayWrite = true, refusal }: Setting = {}): Promise<string> {
+async function answer({ outcome, mayWrite = true, error: refusal }: Setting = {}): Promise<string> {
   const cluster = new FakeCluster();
   const live = asking();
   cluster.put(live);
@@ -35,7 +35,7 @@ async function answer({ outcome, mayWrite = true, refusal }: Setting = {}): Prom
   };
   const ref = { id: objectPlan(ID).ref.id, apiVersion: "v1" };
   const step = outcome === undefined ? {} : { step: writeStep(ID) };
-  const plan = planOf(objectPlan(ID, { ...step, answer: { ref, live } }));
+  const plan = planOf(objectPlan(ID, { ...step, acknowledge: { ref, live } }));
   const writes = outcome === undefined ? new Map() : new Map([[objectKey(ref.id), outcome(live)]]);
   const options = { cluster, concurrency: 1, mayWrite: () => mayWrite };
   const done = [...(await acknowledgeRevertRequests(plan.objects, writes, options)).values()];
@@ -59,13 +59,13 @@ test.each<[string, Setting, string]>([
     "",
   ],
   ["the annotation stays once writes are no longer allowed", { mayWrite: false }, "skipped"],
-  ["a race", { refusal: "conflict" }, "conflict, patch ConfigMap/shop/a"],
+  ["a race", { error: "conflict" }, "conflict, patch ConfigMap/shop/a"],
   [
     "an admission denial is an error, not a conflict",
-    { refusal: "invalid" },
+    { error: "invalid" },
     "refused, patch ConfigMap/shop/a",
   ],
-  ["not allowed", { refusal: "forbidden" }, "refused, patch ConfigMap/shop/a"],
+  ["not allowed", { error: "forbidden" }, "refused, patch ConfigMap/shop/a"],
 ])("%s", async (_, setting, line) => {
   expect(await answer(setting)).toBe(line);
 });
@@ -75,7 +75,7 @@ test("removes only the annotation, and only from the version that was read", asy
   const live = asking();
   cluster.put(live);
   const ref = { id: objectPlan(ID).ref.id, apiVersion: "v1" };
-  const plan = planOf(objectPlan(ID, { answer: { ref, live } }));
+  const plan = planOf(objectPlan(ID, { acknowledge: { ref, live } }));
   const options = { cluster, concurrency: 1, mayWrite: () => true };
   const [done] = (await acknowledgeRevertRequests(plan.objects, new Map(), options)).values();
   const object = done?.object ?? {};

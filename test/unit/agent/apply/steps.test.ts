@@ -41,7 +41,7 @@ function brief(step: WriteStep, outcome: Outcome | undefined): string {
   const { name } = step.ref.id;
   const isHalfDone = "isHalfDone" in outcome && outcome.isHalfDone;
   const half = isHalfDone ? ", half done" : "";
-  if (outcome.kind === "refused") return `${name} refused ${outcome.refusal.code}${half}`;
+  if (outcome.kind === "refused") return `${name} refused ${outcome.error.code}${half}`;
   if (outcome.kind === "conflict") return `${name} conflict${half}`;
   const isTwo = outcome.kind === "written" && countWrites(step, outcome) > 1;
   return `${name} ${outcome.kind}${isTwo ? ` in ${countWrites(step, outcome)}` : ""}`;

@@ -88,7 +88,7 @@ describe("Autoscalers", () => {
     const fixture = openFixture();
     fixture.cluster.listForbidden.add(HPA);
     await fixture.snapshot(WEB);
-    const { live, unlisted } = fixture.autoscalers.read();
+    const { live, listFailed: unlisted } = fixture.autoscalers.read();
     expect([live, [...unlisted.keys()]]).toEqual([[], ["shop"]]);
   });
 });

@@ -32,7 +32,7 @@ function objectOf(kind: string, name: string, app: string) {
   );
 }
 
-function entries({ observations, readings, members, sources }: ObservedState) {
+function entries({ observations, rollouts: readings, members, sources }: ObservedState) {
   const keys = [
     ...observations.keys(),
     ...readings.keys(),
@@ -84,7 +84,7 @@ test("an incrementally updated cache equals a new one, and reports each changed 
         );
         expect(observed.changed).toEqual(new Set(changed));
         before = after;
-        seen.pods += [...observed.readings.values()].flatMap(({ pods }) => pods).length;
+        seen.pods += [...observed.rollouts.values()].flatMap(({ pods }) => pods).length;
         seen.members += observed.members.size;
         seen.references += observed.sources?.followed.size ?? 0;
       }

@@ -48,7 +48,7 @@ function open() {
         if (commit !== "a") return accept(commit, posted);
         seen.attempts += 1;
         throw translateForgeError(
-          { status, headers, said: "" },
+          { status, headers, detail: "" },
           { api: "", repository: "", action: "", nowMs: clock.now() },
         );
       };

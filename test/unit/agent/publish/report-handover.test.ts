@@ -21,13 +21,13 @@ async function handOver(from: Reconciler, to: Reconciler): Promise<void> {
 /** A process that crashed after it had stored a report that it could not push. */
 async function openKilled(): Promise<FakeStack> {
   const killed = openFakeStack();
-  killed.ledger.refusal = new SourceError("unreachable", "the remote is down");
+  killed.ledger.error = new SourceError("unreachable", "the remote is down");
   await killed.stack.restore();
   killed.stack.reports.publish(drifts("a"));
   await killed.stack.reports.settle();
   killed.stack.reports.publish(drifts("a"));
   await killed.stack.recorder.flush();
-  killed.ledger.refusal = undefined;
+  killed.ledger.error = undefined;
   return killed;
 }
 
@@ -68,13 +68,13 @@ test("after a hand-over, only the new leader pushes the queued entries", async (
 test("a replica that lost the Lease during a Git outage does not push its old queue afterwards", async () => {
   const { first, second } = await openReplicas();
   const { ledger: reportBranch, clock } = first;
-  reportBranch.refusal = new SourceError("unreachable", "the remote is down");
+  reportBranch.error = new SourceError("unreachable", "the remote is down");
   first.stack.reports.publish(drifts("a"));
   await first.stack.reports.settle();
   // The pass that the error requested.
   first.stack.reports.publish(drifts("a"));
   await handOver(first.stack, second.stack);
-  reportBranch.refusal = undefined;
+  reportBranch.error = undefined;
   second.stack.reports.publish([]);
   await second.stack.reports.settle();
   expect(stored(reportBranch)).toBe("none: a reverted");

@@ -129,7 +129,7 @@ describe("ReportPublisher", () => {
 describe("ReportPublisher, Git errors", () => {
   test("the report is queued with one warning, and retried after 30 seconds", async () => {
     const { stack, ledger: reportBranch, clock, warnings } = openFakeStack();
-    reportBranch.refusal = down;
+    reportBranch.error = down;
     stack.reports.publish(drifts("a"));
     await stack.reports.settle();
     expect(stack.errors.get("reports")?.code).toBe("unreachable");
@@ -142,7 +142,7 @@ describe("ReportPublisher, Git errors", () => {
 
   test("passes do not trigger an earlier retry", async () => {
     const { stack, ledger: reportBranch } = openFakeStack();
-    reportBranch.refusal = down;
+    reportBranch.error = down;
     stack.reports.publish(drifts("a"));
     await stack.reports.settle();
     stack.reports.publish(drifts("b"));
@@ -152,12 +152,12 @@ describe("ReportPublisher, Git errors", () => {
 
   test("after the outage, one commit reports the current drift and all that occurred meanwhile", async () => {
     const { stack, ledger: reportBranch, clock } = openFakeStack();
-    reportBranch.refusal = down;
+    reportBranch.error = down;
     stack.reports.publish(drifts("a"));
     await stack.reports.settle();
     stack.reports.publish(drifts("b"));
     stack.reports.publish(drifts("c"));
-    reportBranch.refusal = undefined;
+    reportBranch.error = undefined;
     await clock.pass(RETRY_MS);
     expect(stored(reportBranch)).toBe("found: a reverted, b reverted, c reverted");
     expect(reportBranch.commits).toHaveLength(1);
@@ -165,11 +165,11 @@ describe("ReportPublisher, Git errors", () => {
 
   test("recovery clears the error and requests a pass", async () => {
     const { stack, ledger: reportBranch, clock } = openFakeStack();
-    reportBranch.refusal = down;
+    reportBranch.error = down;
     stack.reports.publish(drifts("a"));
     await stack.reports.settle();
     await stack.queue.wait();
-    reportBranch.refusal = undefined;
+    reportBranch.error = undefined;
     await clock.pass(RETRY_MS);
     await stack.queue.wait();
     expect(stack.errors.has("reports")).toBe(false);
@@ -180,11 +180,11 @@ describe("ReportPublisher, Git errors", () => {
     const finish = hold(reportBranch);
     stack.reports.publish(drifts("a"));
     await settle();
-    reportBranch.refusal = down;
+    reportBranch.error = down;
     stack.reports.publish(drifts("b"));
     finish();
     await stack.reports.settle();
-    reportBranch.refusal = undefined;
+    reportBranch.error = undefined;
     await clock.pass(RETRY_MS);
     expect(stored(reportBranch)).toBe("found: a reverted, b reverted");
   });

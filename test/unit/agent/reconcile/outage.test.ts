@@ -14,7 +14,7 @@ async function openSynced(): Promise<FakeStack> {
 
 test("a running agent keeps enforcing its revision while Git is down", async () => {
   const { stack, source } = await openSynced();
-  source.refusal = new SourceError("unreachable", "down");
+  source.error = new SourceError("unreachable", "down");
   await stack.source.fetch();
   const { status } = await stack.pass();
   expect(status.refusals).toMatchObject([{ service: "repository" }]);

@@ -52,7 +52,7 @@ test("a new leader writes no object until it can read the recorded commit", asyn
 
 test("a pass that began before the Lease was acquired writes nothing", async () => {
   const standby = await openReplicas();
-  standby.source.refusal = DOWN;
+  standby.source.error = DOWN;
   standby.cluster.onRequest = () => setLeader(standby.stack, true);
   await sync(standby);
   expect([standby.stack.elector.isLeader, objectWrites(standby)]).toEqual([true, []]);

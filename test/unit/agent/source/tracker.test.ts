@@ -46,13 +46,13 @@ describe("SourceTracker.fetch", () => {
   test("an error is logged once, and cleared after a successful fetch", async () => {
     const fake = openFakeStack();
     fake.source.commit(GOOD);
-    fake.source.refusal = down;
+    fake.source.error = down;
     expect([await fake.stack.source.fetch(), await fake.stack.source.fetch()]).toEqual([
       false,
       false,
     ]);
     expect([state(fake), fake.warnings]).toEqual(["nothing, refused: unreachable", [down.message]]);
-    fake.source.refusal = undefined;
+    fake.source.error = undefined;
     await activateTip(fake);
     expect(state(fake)).toBe(short(fake.stack.source.tip));
   });
@@ -117,7 +117,7 @@ describe("SourceTracker.activate", () => {
     const good = fake.source.commit(GOOD);
     await activateTip(fake);
     fake.source.commit(BETTER);
-    fake.source.refusal = down;
+    fake.source.error = down;
     await activateTip(fake);
     expect(state(fake)).toBe(`${short(good)}, refused: unreachable`);
   });
@@ -128,7 +128,7 @@ describe("SourceTracker.activate", () => {
     await activateTip(fake);
     fake.source.commit(BETTER);
     await fake.stack.source.fetch();
-    fake.source.refusal = down;
+    fake.source.error = down;
     await fake.stack.source.activate();
     expect(state(fake)).toBe(`${short(good)}, refused: unreachable`);
   });

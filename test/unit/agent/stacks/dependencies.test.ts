@@ -90,7 +90,7 @@ describe.each(["this process", "another replica"])("a dependency in %s", (where)
     if (fault === "invalid") {
       infra.source.commit({ "db.yaml": "apiVersion: v1\nkind: ConfigMap\n" });
     }
-    if (fault === "unreachable") infra.source.refusal = new SourceError("unreachable", "down");
+    if (fault === "unreachable") infra.source.error = new SourceError("unreachable", "down");
     if (fault === "slow") {
       infra.source.onRequest = async () => new Promise((resolve) => clock.after(30_000, resolve));
     }
@@ -107,7 +107,7 @@ describe.each(["this process", "another replica"])("a dependency in %s", (where)
     await clock.pass(5_000);
     expect(textAt(cluster.objects.get(WEB), "data", "x")).toBe("1");
 
-    infra.source.refusal = undefined;
+    infra.source.error = undefined;
     infra.source.onRequest = () => undefined;
     cluster.onRequest = () => undefined;
     infra.source.commit({ "db.yaml": configMapText("db", "3") });

@@ -31,7 +31,7 @@ describe("a prune confirmation", () => {
     const tip = agent.source.commit({ "readme.md": "nothing" });
     expect(await confirmPrune(person.stack, tip)).toBe(true);
     agent.stack.state.invalidate();
-    agent.source.refusal = new SourceError("unreachable", "the remote is down");
+    agent.source.error = new SourceError("unreachable", "the remote is down");
     agent.cluster.remove("ConfigMap/shop/a");
     await agent.stack.pass();
     await agent.clock.pass(10_000);

@@ -13,7 +13,7 @@ test.each([
   "`status` before the first sync sends $asks to the repository $url",
   async ({ url, asks, says }) => {
     const { stack, source } = openFakeStack();
-    source.refusal = new SourceError("not-found", "there is no repository yet");
+    source.error = new SourceError("not-found", "there is no repository yet");
     const { setup } = stack;
     const { config } = setup;
     const unseen = new Reconciler(

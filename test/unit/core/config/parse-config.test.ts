@@ -128,7 +128,7 @@ describe("a valid configuration", () => {
             },
           ],
         },
-        lints: [],
+        warnings: [],
       },
     });
   });

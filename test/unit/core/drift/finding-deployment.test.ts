@@ -71,7 +71,7 @@ describe("findDrift on a Deployment with foreign changes, recorded from kube-api
         allowing("kubectl"),
         allowing("team-x", [`${container}/image`]),
       ),
-      released: ["/metadata/labels", "/spec/template/spec/*", `${container}/args`].map((path) => ({
+      unmanaged: ["/metadata/labels", "/spec/template/spec/*", `${container}/args`].map((path) => ({
         kind: "pattern",
         path,
         by: "controller",

@@ -29,7 +29,7 @@ function brief(...texts: readonly string[]): readonly string[] {
     ...result.value.manifests.map(
       ({ id, body }) => `${objectKey(id)} ${JSON.stringify(body["metadata"])}`,
     ),
-    ...result.value.lints.map(({ where, what }) => `lint ${where} ${what}`),
+    ...result.value.warnings.map(({ where, what }) => `lint ${where} ${what}`),
   ];
 }
 

@@ -16,7 +16,7 @@ function read(content: string | Buffer): readonly unknown[] {
   if (!parsed.ok) {
     return parsed.problems.map(({ where, what, expected }) => `${where} ${what}; ${expected}`);
   }
-  const { manifests, lints } = parsed.value;
+  const { manifests, warnings: lints } = parsed.value;
   return [
     ...manifests.map(({ body }) => body["data"]),
     ...lints.map(({ where, what }) => `${where} ${what}`),

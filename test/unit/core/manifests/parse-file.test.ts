@@ -13,7 +13,7 @@ function brief(text: string): readonly string[] {
       ({ id, location: place }) =>
         `${objectKey(id)} at ${String(place.line)}:${String(place.column)}`,
     ),
-    ...parsed.value.lints.map(({ where, what }) => `lint ${where} ${what}`),
+    ...parsed.value.warnings.map(({ where, what }) => `lint ${where} ${what}`),
   ];
 }
 

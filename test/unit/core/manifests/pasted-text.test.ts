@@ -38,7 +38,7 @@ test("a non-breaking space that leaves a manifest valid is a warning", () => {
     "apiVersion: v1\nkind: A\nmetadata: {name: a}\nspec:\n  \u00A0size: 1\n  list:\n  - 5\u00A0km\n";
   expect(parseFile({ path: "f", text })).toMatchObject({
     value: {
-      lints: [
+      warnings: [
         { where: "f:5:1", what: "a non-breaking space (U+00A0) is read as part of a key or value" },
       ],
     },

@@ -8,7 +8,7 @@ const HEAD = "apiVersion: v1\nkind: Secret\nmetadata:\n  name: a\n";
 function messagesOf(text: string): string {
   const parsed = parseFile({ path: "f.yaml", text });
   if (!parsed.ok) return JSON.stringify(parsed.problems);
-  const { lints, leftOut } = parsed.value;
+  const { warnings: lints, leftOut } = parsed.value;
   return JSON.stringify([lints, leftOut]);
 }
 

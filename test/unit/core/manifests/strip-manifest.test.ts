@@ -6,7 +6,7 @@ const SECRET = { apiVersion: "v1", kind: "Secret" };
 
 /** The body without the fields that all rows share, followed by the warnings and errors. */
 function brief(body: JsonObject): string {
-  const { body: bare, lints, problems } = stripManifest({ ...SECRET, ...body });
+  const { body: bare, warnings: lints, problems } = stripManifest({ ...SECRET, ...body });
   const { apiVersion: _, kind: __, ...rest } = bare;
   const reported = [...lints, ...problems].map(({ path, what }) => `${path.join(".")}: ${what}`);
   return [JSON.stringify(rest), ...reported].join(" | ");

@@ -11,8 +11,8 @@ import { manifest } from "../../../support/plan/graph-builders.ts";
 import { objectPlan, planOf, resultsOf, writeStep } from "../../../support/plan/plan-builder.ts";
 import {
   appliedAt,
+  historyOf,
   keyFrom,
-  memoryOf,
   NEW,
   NOW_MS,
   snapshotOf,
@@ -27,7 +27,7 @@ function refusalOf(retry: WriteError["retry"]): WriteError {
 }
 
 function refusedAt(attempts: number, desiredHash = "hash"): NonNullable<ObjectHistory["refused"]> {
-  return { desiredHash, refusal: refusalOf("after-wait"), attempts, retryAtMs: NOW_MS };
+  return { desiredHash, error: refusalOf("after-wait"), attempts, retryAtMs: NOW_MS };
 }
 
 /** The history of `a` after its step had this result. */
@@ -35,10 +35,10 @@ function learnt(
   result: StepResult & { readonly object?: ReturnType<typeof appliedAt> },
   before: Partial<ObjectHistory> = {},
 ): ObjectHistory | undefined {
-  const memory = memoryOf({ [ID]: before });
+  const history = historyOf({ [ID]: before });
   const learned = { ...NO_HISTORY, ...before };
   const plan = planOf(objectPlan(ID, { step: writeStep(ID), nextHistory: learned }));
-  return learnOutcomes(plan, resultsOf({ [ID]: result }), snapshotOf({ git: [a], memory })).get(
+  return learnOutcomes(plan, resultsOf({ [ID]: result }), snapshotOf({ git: [a], history })).get(
     keyFrom(ID),
   );
 }
@@ -62,9 +62,9 @@ describe("the backoff of a rejected write", () => {
   ])("$retry after $before rejections: $seconds s", ({ retry, before, seconds }) => {
     const refusal = refusalOf(retry);
     const known = before === 0 ? undefined : refusedAt(before);
-    expect(learnt({ kind: "refused", refusal }, { refused: known })?.refused).toEqual({
+    expect(learnt({ kind: "refused", error: refusal }, { refused: known })?.refused).toEqual({
       desiredHash: "hash",
-      refusal,
+      error: refusal,
       attempts: before + 1,
       retryAtMs: NOW_MS + seconds * 1_000,
     });
@@ -72,7 +72,7 @@ describe("the backoff of a rejected write", () => {
 
   test("starts again when the desired object changes", () => {
     const refused = refusedAt(5, "another");
-    const learned = learnt({ kind: "refused", refusal: refusalOf("after-wait") }, { refused });
+    const learned = learnt({ kind: "refused", error: refusalOf("after-wait") }, { refused });
     expect(learned?.refused).toMatchObject({ attempts: 1, retryAtMs: NOW_MS + 1_000 });
   });
 });
@@ -82,10 +82,10 @@ describe("the backoff of a rejected dry run", () => {
   const preflight = { desiredHash: "hash", outcome };
 
   function learntFrom(before: Partial<ObjectHistory>, now: ObjectHistory["preflight"]): unknown {
-    const memory = memoryOf({ [ID]: before });
+    const history = historyOf({ [ID]: before });
     const learned = { ...NO_HISTORY, ...before, preflight: now };
-    const plan = planOf(objectPlan(ID, { nextHistory: learned, refusal: outcome }));
-    const snapshot = snapshotOf({ git: [a], memory });
+    const plan = planOf(objectPlan(ID, { nextHistory: learned, error: outcome }));
+    const snapshot = snapshotOf({ git: [a], history });
     return learnOutcomes(plan, new Map(), snapshot).get(keyFrom(ID))?.refused;
   }
 
@@ -163,19 +163,22 @@ test("a rejected delete for a recreate backs off with its own error, not that of
   const immutable = { ...refusal, code: "immutable" };
   const learned = { ...NO_HISTORY, preflight: { desiredHash: "hash", outcome: immutable } };
   const step = { ...writeStep(ID), why: "recreate" } as const;
-  const results = resultsOf({ [ID]: { kind: "refused", refusal } });
+  const results = resultsOf({ [ID]: { kind: "refused", error: refusal } });
   const after = learnOutcomes(
     planOf(objectPlan(ID, { step, nextHistory: learned })),
     results,
     snapshotOf({ git: [a] }),
   );
-  expect(after.get(keyFrom(ID))?.refused).toMatchObject({ refusal, retryAtMs: NOW_MS + 30_000 });
+  expect(after.get(keyFrom(ID))?.refused).toMatchObject({
+    error: refusal,
+    retryAtMs: NOW_MS + 30_000,
+  });
 });
 
 describe("a rejection that a target's write may fix", () => {
   const refused = { ...refusedAt(3), retryAtMs: 9e9 };
   const B = "ConfigMap/shop/b";
-  const memory = memoryOf({ [B]: { refused } });
+  const history = historyOf({ [B]: { refused } });
   const plan = planOf(
     objectPlan(ID, { step: writeStep(ID) }),
     objectPlan(B, { nextHistory: { ...NO_HISTORY, refused } }),
@@ -184,11 +187,11 @@ describe("a rejection that a target's write may fix", () => {
   test.each<{ readonly result: StepResult; readonly retryAtMs: number }>([
     { result: { kind: "written" }, retryAtMs: 0 },
     { result: { kind: "conflict" }, retryAtMs: 9e9 },
-    { result: { kind: "refused", refusal: refusalOf("after-wait") }, retryAtMs: 9e9 },
+    { result: { kind: "refused", error: refusalOf("after-wait") }, retryAtMs: 9e9 },
   ])(
     "if the target's result is $result.kind, the retry time is $retryAtMs",
     ({ result, retryAtMs }) => {
-      const snapshot = snapshotOf({ git: [a, b], memory });
+      const snapshot = snapshotOf({ git: [a, b], history });
       const learned = learnOutcomes(plan, resultsOf({ [ID]: result }), snapshot);
       expect(learned.get(keyFrom(B))?.refused).toEqual({ ...refused, retryAtMs });
     },

@@ -38,7 +38,7 @@ function restedSnapshot(object: JsonObject): Snapshot {
   const first = decide(snapshotOf({ git: [a], live: [object] }));
   const snapshot = {
     ...first.snapshot,
-    memory: learnOutcomes(first.plan, new Map(), first.snapshot),
+    history: learnOutcomes(first.plan, new Map(), first.snapshot),
   };
   return snapshot;
 }
@@ -49,14 +49,14 @@ function again(snapshot: Snapshot): Snapshot {
     ...snapshot,
     nowMs: snapshot.nowMs + 1,
     observations: new Map(snapshot.observations),
-    readings: new Map([...snapshot.readings].map(([key, each]) => [key, { ...each }])),
-    memory: new Map(snapshot.memory),
+    rollouts: new Map([...snapshot.rollouts].map(([key, each]) => [key, { ...each }])),
+    history: new Map(snapshot.history),
   };
 }
 
 function withReading(snapshot: Snapshot, more: Partial<RolloutStatus>): Snapshot {
   const reading = { ...readingOf(live, "cache"), ...more };
-  return { ...snapshot, readings: new Map([...snapshot.readings, [keyFrom(ID), reading]]) };
+  return { ...snapshot, rollouts: new Map([...snapshot.rollouts, [keyFrom(ID), reading]]) };
 }
 
 function withFacts(snapshot: Snapshot, more: Partial<RolloutStatus["facts"]>): Snapshot {
@@ -68,7 +68,7 @@ function withLive(snapshot: Snapshot, object: JsonObject): Snapshot {
   return {
     ...snapshot,
     observations: new Map([[keyOf(object), { kind: "present", object }]]),
-    readings: new Map([[keyOf(object), readingOf(object, "cache")]]),
+    rollouts: new Map([[keyOf(object), readingOf(object, "cache")]]),
   };
 }
 
@@ -94,7 +94,7 @@ describe("an object at rest", () => {
       }),
     },
     { what: "the mode", change: (snapshot) => ({ ...snapshot, rules: rulesOf({ mode: "off" }) }) },
-    { what: "the history", change: (snapshot) => ({ ...snapshot, memory: new Map() }) },
+    { what: "the history", change: (snapshot) => ({ ...snapshot, history: new Map() }) },
     {
       what: "its pods",
       change: (snapshot) => withReading(snapshot, { pods: [yaml("kind: Pod")] }),
@@ -167,7 +167,7 @@ describe("in a larger stack", () => {
     const snapshot = {
       ...first.snapshot,
       observations,
-      memory: learnOutcomes(first.plan, new Map(), first.snapshot),
+      history: learnOutcomes(first.plan, new Map(), first.snapshot),
     };
     const planner = new Planner();
     expect(planWith(planner, snapshot, "all").active.map(({ ref }) => ref.id.name)).toEqual([
@@ -186,7 +186,7 @@ describe("in a larger stack", () => {
       new Set([keyFrom(ID)]),
     );
     expect([...observations.lookups]).toEqual([ID]);
-    expect(plan.queries.map(({ ask }) => ask)).toEqual(["dry-run"]);
+    expect(plan.queries.map(({ type: ask }) => ask)).toEqual(["dry-run"]);
   });
 
   test("a commit skips unchanged objects at rest, and needs no checkout of the previous one", () => {
@@ -259,7 +259,7 @@ describe("an unreadable object", () => {
       live: [runningAt(target, OLD, "9.1.0")],
       seen: { [kb]: seen[ID] },
     });
-    const { plan } = decide(snapshot, { dependents: { objects: [dependent], unseen: [] } });
+    const { plan } = decide(snapshot, { dependents: { objects: [dependent], listFailed: [] } });
     expect(plan.objects[0]?.blockers).toMatchObject([{ to: { name: "kb" }, reason: "Unreadable" }]);
   });
 

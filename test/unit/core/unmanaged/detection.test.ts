@@ -29,7 +29,7 @@ function lines(
 ): readonly string[] {
   const { paths, atomic } = findUnmanagedPaths(
     { id: ID, body: BODY, live: managed(BODY, entries) },
-    { autoscalers: new Map(), unlisted: new Map(), ignore: [], nowMs: 100, ...inputs },
+    { autoscalers: new Map(), listFailed: new Map(), ignore: [], nowMs: 100, ...inputs },
   );
   return [
     ...paths.map(({ kind, path, by }) => `${kind} ${path} by ${by}`),
@@ -85,7 +85,7 @@ describe("findUnmanagedPaths", () => {
     ({ who, more, is }) => {
       const unlisted = new Map([["shop", "forbidden"]]);
       const entry = rawEntry(who, { "f:spec": { "f:replicas": {} } }, more);
-      expect([lines({ unlisted }, [entry]), lines({}, [entry])]).toEqual([is, []]);
+      expect([lines({ listFailed: unlisted }, [entry]), lines({}, [entry])]).toEqual([is, []]);
     },
   );
 
@@ -103,7 +103,7 @@ describe("findUnmanagedPaths", () => {
   ])("the CA bundle of a webhook with the annotation $asks", ({ asks, is }) => {
     const id = idFrom("MutatingWebhookConfiguration.admissionregistration.k8s.io/web");
     const body = yaml(`metadata: {annotations: {${asks}: a/b}}`);
-    const inputs = { autoscalers: new Map(), unlisted: new Map(), ignore: [], nowMs: 0 };
+    const inputs = { autoscalers: new Map(), listFailed: new Map(), ignore: [], nowMs: 0 };
     const { paths } = findUnmanagedPaths({ id, body, live: undefined }, inputs);
     expect(paths.map(({ kind, path, by }) => `${kind} ${path} by ${by}`)).toEqual(is);
   });

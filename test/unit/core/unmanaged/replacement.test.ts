@@ -61,16 +61,16 @@ test.each<{
   },
   {
     paths: [
-      pattern("/spec/ports/[port=80,protocol=UDP]", "place"),
+      pattern("/spec/ports/[port=80,protocol=UDP]", "path"),
       pattern("/spec/containers/[name=web]", "member"),
-      pattern("/spec/rep*", "place"),
+      pattern("/spec/rep*", "path"),
     ],
     places: ["/spec/ports/[port=80,protocol=UDP]"],
     left: '{"replicas":2,"ports":[{"port":80,"name":"web"}],"containers":[{"name":"web","image":"web:1"},{"name":"side","image":"side:1"}],"args":["x","y"]}',
   },
 ])("omits $places", ({ paths, places, left }) => {
   const { body, places: found } = replaceUnmanaged(BODY, {
-    released: paths,
+    unmanaged: paths,
     shape: SHAPE,
     choose: () => undefined,
   });
@@ -80,7 +80,7 @@ test.each<{
 
 test("a list without known merge keys is matched by the keys in the path", () => {
   const { body } = replaceUnmanaged(BODY, {
-    released: [pattern("/spec/containers/[name=side]")],
+    unmanaged: [pattern("/spec/containers/[name=side]")],
     shape: undefined,
     choose: () => undefined,
   });
@@ -90,7 +90,7 @@ test("a list without known merge keys is matched by the keys in the path", () =>
 test("replaces an unmanaged value, but never Lockstep's own labels", () => {
   const ours = yaml('metadata: {labels: {lockstep.dev/stack: shop, a: "1"}}');
   const { body } = replaceUnmanaged(ours, {
-    released: [pattern("/metadata/labels/*")],
+    unmanaged: [pattern("/metadata/labels/*")],
     shape: undefined,
     choose: () => "live",
   });

@@ -37,7 +37,7 @@ export function findGoal(
   const path = parsePath(drift.path);
   if (object === undefined) return "no-manifest";
   if (path === undefined) return "unclear-path";
-  const { left, value } = followPath(object.body, path);
+  const { unresolved: left, value } = followPath(object.body, path);
   const rendered = left.length === 0 ? value : undefined;
   const { live, desired } = drift;
   // Templates leave empty keys behind, which the server drops.

@@ -3,7 +3,7 @@ export type Lookup = (name: string) => string | undefined;
 
 export interface Expansion {
   readonly text: string;
-  readonly faults: readonly { readonly what: string; readonly expected: string }[];
+  readonly errors: readonly { readonly what: string; readonly expected: string }[];
 }
 
 export const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
@@ -35,7 +35,7 @@ export function expand(template: string, lookup: Lookup, depth = 0): Expansion {
   }
   return {
     text: parts.map(({ text }) => text).join("") + template.slice(consumed),
-    faults: parts.flatMap(({ faults: errors }) => errors),
+    errors: parts.flatMap(({ errors }) => errors),
   };
 }
 
@@ -62,13 +62,13 @@ function evaluate(expression: string, lookup: Lookup, depth: number): Expansion 
   }
   if (value === undefined) {
     const expected = `a value in substitute.vars or substitute.from, a default as in \${${name}:=value}, or ${ESCAPE_HINT}`;
-    return { text: "", faults: [{ what: `variable ${name} is not set`, expected }] };
+    return { text: "", errors: [{ what: `variable ${name} is not set`, expected }] };
   }
   const operand = expand(operation, lookup, depth + 1);
   const text = transform(value, operand.text);
   return text === undefined
     ? invalid(`variable ${name} is used with an unsupported operator`)
-    : { text, faults: operand.faults };
+    : { text, errors: operand.errors };
 }
 
 function transform(value: string, operation: string): string | undefined {
@@ -88,10 +88,10 @@ function transform(value: string, operation: string): string | undefined {
 }
 
 function literal(text: string): Expansion {
-  return { text, faults: [] };
+  return { text, errors: [] };
 }
 
 function invalid(what: string): Expansion {
   const expected = `\${NAME}, \${NAME:=default}, \${NAME:position:length}, \${NAME/old/new}, or ${ESCAPE_HINT}`;
-  return { text: "", faults: [{ what, expected }] };
+  return { text: "", errors: [{ what, expected }] };
 }

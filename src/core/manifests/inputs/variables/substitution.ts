@@ -37,13 +37,13 @@ interface Substitution {
   readonly value: JsonObject;
   readonly isChanged: boolean;
   readonly usesSecret: boolean;
-  readonly faults: readonly (Expansion["faults"][number] & { readonly path: readonly Step[] })[];
+  readonly errors: readonly (Expansion["errors"][number] & { readonly path: readonly Step[] })[];
   readonly warnings: ReturnType<typeof describeAlterations>;
 }
 
 /** Fills variables into the keys and strings of one object. A value cannot change anything outside its own field. */
 export function substitute(object: JsonObject, variables: Variables): Substitution {
-  const errors: Substitution["faults"][number][] = [];
+  const errors: Substitution["errors"][number][] = [];
   const alterations: Alteration[] = [];
   const found = { isChanged: false, usesSecret: false };
   function lookup(name: string, template: string, path: readonly Step[]): string | undefined {
@@ -57,7 +57,7 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
   function fill(template: string, path: readonly Step[]): string {
     if (!template.includes("$")) return template;
     const expansion = expand(template, (name) => lookup(name, template, path));
-    for (const error of expansion.faults) errors.push({ ...error, path });
+    for (const error of expansion.errors) errors.push({ ...error, path });
     if (losesDollar(template, object["kind"] === "Secret")) {
       alterations.push({ cause: "dollar", path });
     }
@@ -87,7 +87,7 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
   }
   const isDisabled = [labelOf(object, OPT_OUT), annotationOf(object, OPT_OUT)].includes("disabled");
   const value = isDisabled ? object : visitObject(object, []);
-  return { value, ...found, faults: errors, warnings: describeAlterations(alterations) };
+  return { value, ...found, errors, warnings: describeAlterations(alterations) };
 }
 
 /** The paths in a result of `substitute` that differ from what was written. */

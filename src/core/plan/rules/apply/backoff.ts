@@ -18,10 +18,7 @@ export function checkWriteBackoff({
   if (last === undefined || (leadsToRecreate(last) && mayRecreate(item, write, rules))) {
     return PASS;
   }
-  return holdWith(
-    { refusal: earlierError ?? explainImmutable(item, write, last, rules) },
-    "backoff",
-  );
+  return holdWith({ error: earlierError ?? explainImmutable(item, write, last, rules) }, "backoff");
 }
 
 /**
@@ -33,12 +30,12 @@ export function findBackoff(
   write: CandidateWrite,
   context: PlanContext,
 ): WriteError | undefined {
-  const { refused } = item.memory;
+  const { refused } = item.history;
   const isWaiting =
     refused?.desiredHash === write.desired.hash &&
     context.snapshot.nowMs < refused.retryAtMs &&
     !isOrphanGone(refused, context.snapshot);
-  return isWaiting ? refused.refusal : undefined;
+  return isWaiting ? refused.error : undefined;
 }
 
 /**

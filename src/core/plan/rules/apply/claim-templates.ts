@@ -4,6 +4,6 @@ import type { ApplyCheck, WriteSubject } from "./subject.ts";
 
 /** Holds a change of a StatefulSet's claim templates that its existing claims do not satisfy. */
 export function checkClaimTemplates({ item, write, context }: WriteSubject): ApplyCheck {
-  const refusal = write.kind === "change" ? findClaimsHold(item, context) : undefined;
-  return refusal === undefined ? PASS : holdWith({ refusal }, "event");
+  const error = write.kind === "change" ? findClaimsHold(item, context) : undefined;
+  return error === undefined ? PASS : holdWith({ error }, "event");
 }

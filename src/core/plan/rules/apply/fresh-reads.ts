@@ -58,6 +58,6 @@ function comparesPodVersions({ gate }: Edge, { rollout }: EdgeEndpoint): boolean
 function refOf(context: PlanContext, id: ObjectId): ObjectRef {
   const item = context.states.get(objectKey(id));
   if (item !== undefined) return item.ref;
-  const object = context.snapshot.readings.get(objectKey(id))?.object;
+  const object = context.snapshot.rollouts.get(objectKey(id))?.object;
   return { id, apiVersion: textAt(object, "apiVersion") ?? "v1" };
 }

@@ -6,5 +6,5 @@ import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 export function checkHookName({ item }: ObjectSubject): ApplyCheck {
   if (item.live === undefined || item.isMember || isHookTask(item.live)) return PASS;
   const message = `${item.key} already exists and is not a hook; delete it or rename the hook`;
-  return holdWith({ refusal: { code: "not-ours", message, retry: "after-change" } }, "event");
+  return holdWith({ error: { code: "not-ours", message, retry: "after-change" } }, "event");
 }

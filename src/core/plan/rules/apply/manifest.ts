@@ -13,7 +13,7 @@ export function checkManifest({ item, context }: ObjectSubject): ApplyCheck {
   if (refused === undefined) return PASS;
   const message = refused.map(describeValidationError).join("; ");
   return holdWith(
-    { refusal: { code: "refused-component", message, retry: "after-change" } },
+    { error: { code: "refused-component", message, retry: "after-change" } },
     "event",
   );
 }

@@ -89,7 +89,7 @@ function phaseAfterRestart(key: ObjectKey, context: PlanContext): Phase | undefi
   const { manager, renamedFrom, restarts } = context.snapshot.rules;
   const { live, manifest } = item;
   const template = templateOf(manifest.id, restarts);
-  const rollout = context.snapshot.readings.get(key);
+  const rollout = context.snapshot.rollouts.get(key);
   if (template === undefined || live === undefined || rollout === undefined) return undefined;
   const { bySlot } = readMarks(live, { names: [manager, ...renamedFrom], template });
   const wasRestarted = [...bySlot.values()].some(({ content }) => content !== undefined);

@@ -9,7 +9,7 @@ import { type Check, holdWith, PASS, type Until } from "../rule.ts";
 
 /** What a rule about an apply puts into the object's decision. */
 export type ApplyHold = Partial<
-  Pick<Decision, "blockers" | "refusal" | "isSkipped" | "waitsForNextPass">
+  Pick<Decision, "blockers" | "error" | "isSkipped" | "waitsForNextPass">
 >;
 
 export type ApplyCheck = Check<ApplyHold>;

@@ -20,10 +20,10 @@ export function checkUnknownDependents({ item, write, edges, context }: GateSubj
   const queries = findFreshQueries(context, [item.ref]);
   if (queries.length > 0 || !lowersMinVersion(change, paths)) return needs(queries);
   const found = context.snapshot.dependents.get(item.key);
-  if (found === undefined) return needs([{ ask: "dependents", ref: item.ref }]);
+  if (found === undefined) return needs([{ type: "dependents", ref: item.ref }]);
   const want = declaredVersion(write.body, paths) ?? ANY_VERSION;
   return blockWith(
-    found.unseen.map((each) => unlistedKindBlocker(each, want)),
+    found.listFailed.map((each) => unlistedKindBlocker(each, want)),
     context.snapshot.nowMs + LIST_RETRY_MS,
   );
 }

@@ -6,9 +6,9 @@ import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 /** Holds a delete that the API server rejected, and those of its cycle, until the retry time. */
 export function checkDeleteBackoff({ orphan, inputs, context }: PruneSubject): PruneCheck {
   for (const { key } of findCycleMembers(orphan.key, inputs)) {
-    const refused = context.snapshot.memory.get(key)?.refused;
+    const refused = context.snapshot.history.get(key)?.refused;
     if (refused?.desiredHash === DELETE_HASH && context.snapshot.nowMs < refused.retryAtMs) {
-      return holdFor(refused.refusal.message, "backoff");
+      return holdFor(refused.error.message, "backoff");
     }
   }
   return PASS;

@@ -12,13 +12,13 @@ export function checkConfirmation({
 }: PruneSubject): PruneCheck {
   const reason = inputs.limitError ?? findUnconfirmed(key, inputs);
   if (reason === undefined) return PASS;
-  const { siblings: otherStacks, heard, desired } = context.snapshot;
+  const { otherStacks, stackChecks, desired } = context.snapshot;
   // An orphan that only moves to another stack needs no confirmation, so the other stacks are checked once.
-  const mayMove = otherStacks.length > 0 && !heard.has(key);
+  const mayMove = otherStacks.length > 0 && !stackChecks.has(key);
   return holdWith(
     { reason, confirm: desired.revision },
     "event",
-    mayMove ? [{ ask: "siblings", ref }] : [],
+    mayMove ? [{ type: "other-stacks", ref }] : [],
   );
 }
 

@@ -3,7 +3,7 @@ import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
 /** Holds every prune while a kind of the stack cannot be listed. */
 export function checkFailedLists({ context }: PruneSubject): PruneCheck {
-  const [first] = context.snapshot.unlisted;
+  const [first] = context.snapshot.listFailed;
   if (first === undefined) return PASS;
   const [kind, reason] = first;
   return holdFor(

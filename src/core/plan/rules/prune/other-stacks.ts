@@ -9,11 +9,11 @@ const RECHECK_MS = 30_000;
  * which may not have fetched that commit yet.
  */
 export function checkOtherStacks({ orphan: { key, ref }, context }: PruneSubject): PruneCheck {
-  const { siblings: otherStacks, heard: stackChecks, nowMs } = context.snapshot;
+  const { otherStacks, stackChecks, nowMs } = context.snapshot;
   if (otherStacks.length === 0) return PASS;
   const last = stackChecks.get(key);
   const unloaded = otherStacks.find(
-    ({ keys, readings }) => keys === undefined || readings === undefined,
+    ({ keys, rollouts }) => keys === undefined || rollouts === undefined,
   );
   // A check from an earlier pass can keep the hold, but not end it.
   if (
@@ -21,7 +21,7 @@ export function checkOtherStacks({ orphan: { key, ref }, context }: PruneSubject
     !(last.isFromThisPass || (unloaded !== undefined && nowMs - last.atMs < RECHECK_MS))
   ) {
     return holdWith({ reason: "checking whether another stack uses it" }, "event", [
-      { ask: "siblings", ref },
+      { type: "other-stacks", ref },
     ]);
   }
   if (unloaded === undefined) return PASS;

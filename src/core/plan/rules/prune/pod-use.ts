@@ -40,7 +40,7 @@ function selectKeptPods(
   key: ObjectKey,
   { snapshot }: PlanContext,
 ): readonly ObjectKey[] | undefined {
-  const rollout = snapshot.readings.get(key);
+  const rollout = snapshot.rollouts.get(key);
   return rollout?.owned && findKeptPods(rollout).map((pod) => objectKey(idOf(pod)));
 }
 

@@ -28,8 +28,8 @@ interface FoundAfter extends AnnotatedEdges {
  */
 export function findAfterEdges(object: GraphObject, set: ObjectSet): FoundAfter {
   const { text, problems } = readAnnotation(object, CONTROL_KEYS.after);
-  if (text === undefined) return { edges: [], off: [], problems, lints: [] };
-  const { items, faults: errors } = parseAfter({
+  if (text === undefined) return { edges: [], off: [], problems, warnings: [] };
+  const { items, errors } = parseAfter({
     object: object.id,
     value: text,
     scopeOf: set.scopeOf,
@@ -52,7 +52,7 @@ export function findAfterEdges(object: GraphObject, set: ObjectSet): FoundAfter 
     problems: [...errors, ...misnamed].map((error) =>
       annotationProblem(object, CONTROL_KEYS.after, error),
     ),
-    lints: [
+    warnings: [
       ...(others.length < items.length ? [selfReferenceWarning(object, CONTROL_KEYS.after)] : []),
       ...others.flatMap(({ target }) => findMistypedKind(object, target, set)),
     ],
@@ -142,7 +142,7 @@ const GRAMMAR =
  */
 export function parseAfter(written: WrittenAfter): {
   readonly items: readonly AfterItem[];
-  readonly faults: readonly AnnotationError[];
+  readonly errors: readonly AnnotationError[];
 } {
   const items = new Map<string, AfterItem>();
   const errors: AnnotationError[] = [];
@@ -159,7 +159,7 @@ export function parseAfter(written: WrittenAfter): {
       errors.push({ what: `lists ${key} with two gates`, expected: "one gate for each target" });
     }
   }
-  return { items: [...items.values()], faults: errors };
+  return { items: [...items.values()], errors };
 }
 
 function parseItem(text: string, written: WrittenAfter): AfterItem | AnnotationError {

@@ -24,20 +24,20 @@ export function findChangeRuleEdges(set: ObjectSet): SetEdges {
   const rules = findAnnotations(set, RULE_KEY);
   const membersOf = groupBy(groups.notes, ({ object, text }) => expandPlaceholders(text, object));
   const edges: Edge[] = [];
-  const lints: Warning[] = [];
+  const warnings: Warning[] = [];
   const problems = [...groups.problems, ...groups.notes.flatMap(checkGroup), ...rules.problems];
   for (const annotation of rules.notes) {
     const rule = parseRule(annotation);
     if ("expected" in rule) problems.push(problemOf(annotation, rule));
     else if (rule.order !== "none") {
       const members = (membersOf.get(rule.group) ?? []).filter((each) => isOther(each, annotation));
-      if (members.length === 0) lints.push(emptyGroupWarning(annotation, rule.group));
+      if (members.length === 0) warnings.push(emptyGroupWarning(annotation, rule.group));
       if (edges.length + members.length > EDGES_MAX) problems.push(problemOf(annotation, TOO_MANY));
       else
         edges.push(...members.map((member) => edgeBetween(annotation, rule.order, member.object)));
     }
   }
-  return { edges, problems, lints };
+  return { edges, problems, warnings };
 }
 
 interface Annotation {

@@ -25,7 +25,7 @@ export interface UserEdges {
   readonly field: readonly Edge[];
   readonly waves: Waves;
   readonly problems: readonly ObjectProblem[];
-  readonly lints: readonly Warning[];
+  readonly warnings: readonly Warning[];
 }
 
 export function findUserEdges(set: ObjectSet): UserEdges {
@@ -37,7 +37,7 @@ export function findUserEdges(set: ObjectSet): UserEdges {
       after,
       dependsOn,
       problems: problems.map((problem) => ({ object, problem })),
-      lints: [...after.lints, ...dependsOn.lints, ...findMisplaced(object)],
+      warnings: [...after.warnings, ...dependsOn.warnings, ...findMisplaced(object)],
     };
   });
   const rules = findChangeRuleEdges(set);
@@ -48,7 +48,7 @@ export function findUserEdges(set: ObjectSet): UserEdges {
     field: [...found.flatMap(({ dependsOn }) => dependsOn.edges), ...rules.edges, ...waves.edges],
     waves: waves.waves,
     problems: [...found.flatMap(({ problems }) => problems), ...rules.problems, ...waves.problems],
-    lints: [...found.flatMap(({ lints }) => lints), ...rules.lints, ...waves.lints],
+    warnings: [...found.flatMap(({ warnings }) => warnings), ...rules.warnings, ...waves.warnings],
   };
 }
 
@@ -121,7 +121,7 @@ const GRAMMAR =
  */
 function findDependsOnEdges(object: GraphObject): AnnotatedEdges {
   const { text, problems } = readAnnotation(object, KEY);
-  if (text === undefined) return { edges: [], problems, lints: [] };
+  if (text === undefined) return { edges: [], problems, warnings: [] };
   const targets = new Map<ObjectKey, ObjectId>();
   const errors: AnnotationError[] = [];
   for (const item of text.split(",").map((part) => part.trim())) {
@@ -146,7 +146,7 @@ function findDependsOnEdges(object: GraphObject): AnnotatedEdges {
       }),
     ),
     problems: errors.map((error) => annotationProblem(object, KEY, error)),
-    lints: namesItself ? [selfReferenceWarning(object, KEY)] : [],
+    warnings: namesItself ? [selfReferenceWarning(object, KEY)] : [],
   };
 }
 

@@ -43,10 +43,12 @@ export function findWaveEdges(whole: ObjectSet): FoundWaves {
   const problems = all.flatMap(({ object, problems: own }) =>
     own.map((problem) => ({ object, problem })),
   );
-  const read = all.filter(({ object }) => whole.outsideWaves?.has(objectKey(object.id)) !== true);
+  const read = all.filter(
+    ({ object }) => whole.exemptFromWaves?.has(objectKey(object.id)) !== true,
+  );
   const set = { ...whole, objects: read.map(({ object }) => object) };
   const annotated = read.filter(({ wave }) => wave !== undefined).map(({ object }) => object);
-  if (annotated.length === 0) return { edges: [], waves: new Map(), problems, lints: [] };
+  if (annotated.length === 0) return { edges: [], waves: new Map(), problems, warnings: [] };
   const written = new Map(read.map(({ object, wave }) => [objectKey(object.id), wave ?? 0]));
   const waves = withPrerequisitesFirst(set, written);
   const groups = [...groupBy(set.objects, ({ id }) => waves.get(objectKey(id)) ?? 0)]
@@ -57,7 +59,7 @@ export function findWaveEdges(whole: ObjectSet): FoundWaves {
     edges: isBounded ? edgesBetween(groups) : [],
     waves,
     problems: isBounded ? problems : [...problems, ...groups.slice(1).flat().map(tooManyEdges)],
-    lints:
+    warnings:
       groups.length > 1 || read.length < all.length
         ? findOverruled(annotated, { written, waves })
         : annotated.map(singleWaveWarning),

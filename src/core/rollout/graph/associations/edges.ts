@@ -40,12 +40,12 @@ export function findAssociationEdges(
     const edges = read.edges.filter(
       ({ target, external }) => external === "" && set.byKey.has(objectKey(target)),
     );
-    return { edges: edges.map((edge) => ({ ...edge, isOptional: true })), faults: [] };
+    return { edges: edges.map((edge) => ({ ...edge, isOptional: true })), errors: [] };
   });
   const self = objectKey(object.id);
   // Two associations may report the same malformed field.
   const errors = uniqueBy(
-    found.flatMap((each) => each.faults),
+    found.flatMap((each) => each.errors),
     ({ path, what }) => `${path} ${what}`,
   );
   return {
@@ -65,7 +65,7 @@ interface Field {
 
 interface FoundInField {
   readonly edges: readonly Edge[];
-  readonly faults: readonly ReferenceFieldError[];
+  readonly errors: readonly ReferenceFieldError[];
 }
 
 function readEntry(context: Omit<Field, "value">): FoundInField {
@@ -82,7 +82,7 @@ function readEntry(context: Omit<Field, "value">): FoundInField {
           origin: `structure:${id.kind}`,
         }),
       );
-    return { edges, faults: [] };
+    return { edges, errors: [] };
   }
   const { values, typeMismatches: misfits } = findFieldValues(object.body, entry.field);
   const wrong = misfits.map(({ path, expected }) => ({
@@ -93,7 +93,7 @@ function readEntry(context: Omit<Field, "value">): FoundInField {
   const read = values.map((value) => readField({ ...context, value }, selector));
   return {
     edges: read.flatMap(({ edges }) => edges),
-    faults: [...wrong, ...read.flatMap(({ faults: errors }) => errors)],
+    errors: [...wrong, ...read.flatMap(({ errors }) => errors)],
   };
 }
 
@@ -105,8 +105,8 @@ function readField(field: Field, selector: Exclude<SelectorName, "source">): Fou
   }
   const read = readReference(field.value, selector);
   return read.ok
-    ? { edges: edgesOf(field, read.reference), faults: [] }
-    : { edges: [], faults: read.faults };
+    ? { edges: edgesOf(field, read.reference), errors: [] }
+    : { edges: [], errors: read.errors };
 }
 
 function edgesOf(field: Field, reference: Reference): readonly Edge[] {
@@ -171,7 +171,7 @@ function readLabels(field: Field): FoundInField {
   const { entry, object, set, value } = field;
   if (!isJsonObject(value.value)) {
     const error = { path: value.path, what: "is not a label selector", expected: "an object" };
-    return { edges: [], faults: [error] };
+    return { edges: [], errors: [error] };
   }
   const [namespaces] = findFieldValues(object.body, "spec.namespaceSelector").values;
   const isMap = Object.values(value.value).every((each) => typeof each === "string");
@@ -182,7 +182,7 @@ function readLabels(field: Field): FoundInField {
       ? !isLocal || id.namespace === "" || id.namespace === object.id.namespace
       : isSelected(namespaceLabels(id.namespace, set), namespaces.value),
   );
-  return { edges: targets.map(({ id }) => edgeTo(field, id)), faults: [] };
+  return { edges: targets.map(({ id }) => edgeTo(field, id)), errors: [] };
 }
 
 /** The labels that Git gives a Namespace, and the one that the API server gives every Namespace. */

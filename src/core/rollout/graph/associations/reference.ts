@@ -23,7 +23,7 @@ export interface ReferenceFieldError {
 
 type ReadReference =
   | { readonly ok: true; readonly reference: Reference }
-  | { readonly ok: false; readonly faults: readonly ReferenceFieldError[] };
+  | { readonly ok: false; readonly errors: readonly ReferenceFieldError[] };
 
 type Selector = Exclude<SelectorName, "labels" | "labelsInAllNamespaces" | "source" | ArgoSelector>;
 
@@ -57,7 +57,7 @@ export function readReference(written: FieldValue, selector: Selector): ReadRefe
   if (!isJsonObject(written.value)) {
     const expected =
       selector === "any" ? "a name or an object with a name" : "an object with a name";
-    return { ok: false, faults: [{ path: written.path, what: "is not a reference", expected }] };
+    return { ok: false, errors: [{ path: written.path, what: "is not a reference", expected }] };
   }
   const reference = fieldsOf(written.value);
   const errors = [
@@ -65,7 +65,7 @@ export function readReference(written: FieldValue, selector: Selector): ReadRefe
     ...findUnknownFields(written, reference, selector),
     ...findContradictions(written, reference),
   ];
-  return errors.length > 0 ? { ok: false, faults: errors } : { ok: true, reference };
+  return errors.length > 0 ? { ok: false, errors } : { ok: true, reference };
 }
 
 function fieldsOf(value: JsonObject): Fields {

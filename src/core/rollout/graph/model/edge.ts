@@ -60,7 +60,7 @@ export interface Graph {
    * Their dependents are not listed; the planner holds those.
    */
   readonly refused: ReadonlyMap<ObjectKey, readonly Problem[]>;
-  readonly lints: readonly Warning[];
+  readonly warnings: readonly Warning[];
   /** Present if the set has hooks. */
   readonly hooks?: HookOrder;
 }

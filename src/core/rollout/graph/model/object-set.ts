@@ -34,14 +34,14 @@ export interface FoundEdges {
 
 /** The result of reading one annotation. Warnings are about entries that have no effect. */
 export interface AnnotatedEdges extends FoundEdges {
-  readonly lints: readonly Warning[];
+  readonly warnings: readonly Warning[];
 }
 
 /** The edges, errors and warnings found in a whole set. */
 export interface SetEdges {
   readonly edges: readonly Edge[];
   readonly problems: readonly ObjectProblem[];
-  readonly lints: readonly Warning[];
+  readonly warnings: readonly Warning[];
 }
 
 export function selfReferenceWarning({ id, where }: GraphObject, key: string): Warning {
@@ -52,7 +52,7 @@ export function selfReferenceWarning({ id, where }: GraphObject, key: string): W
 /** The objects in Git, indexed by id, kind and label so that finding edges is not quadratic. */
 export interface ObjectSet {
   /** Objects that sync waves leave out, because hooks determine their order. */
-  readonly outsideWaves?: ReadonlySet<ObjectKey>;
+  readonly exemptFromWaves?: ReadonlySet<ObjectKey>;
   /** Sorted by key. */
   readonly objects: readonly GraphObject[];
   readonly byKey: ReadonlyMap<ObjectKey, GraphObject>;

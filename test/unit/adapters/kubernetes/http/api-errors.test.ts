@@ -8,189 +8,189 @@ describe("translateApiError", () => {
   test.each([
     // Concurrent writes.
     {
-      refusal: "stale-resource-version",
+      error: "stale-resource-version",
       means: "conflict",
       says: `Operation cannot be fulfilled on configmaps "a": ${MODIFIED}`,
     },
     {
-      refusal: "recreated-object",
+      error: "recreated-object",
       means: "conflict",
       says: `Operation cannot be fulfilled on configmaps "a": ${MODIFIED}`,
     },
     {
-      refusal: "both-of-missing-object",
+      error: "both-of-missing-object",
       means: "conflict",
       says: `Operation cannot be fulfilled on configmaps "missing": ${MODIFIED}`,
     },
     {
-      refusal: "json-patch-race",
+      error: "json-patch-race",
       means: "conflict",
       says: `Operation cannot be fulfilled on configmaps "a": ${MODIFIED}`,
     },
     {
-      refusal: "json-patch-test",
+      error: "json-patch-test",
       means: "conflict",
       says: "the server rejected our request due to an error in our request",
     },
-    { refusal: "already-exists", means: "conflict", says: 'configmaps "a" already exists' },
-    { refusal: "missing-object", means: "conflict", says: 'configmaps "none" not found' },
+    { error: "already-exists", means: "conflict", says: 'configmaps "a" already exists' },
+    { error: "missing-object", means: "conflict", says: 'configmaps "none" not found' },
     {
-      refusal: "other-field-manager",
+      error: "other-field-manager",
       means: "conflict",
       says: 'Apply failed with 1 conflict: conflict with "lockstep": .data.a',
     },
     {
-      refusal: "uid-of-missing-object",
+      error: "uid-of-missing-object",
       means: "conflict",
       says: 'Operation cannot be fulfilled on configmaps "missing": uid mismatch: the provided object specified uid a86c7cf5-b80d-47c5-bb82-83a9761a05e8, and no existing object was found',
     },
     {
-      refusal: "other-uid",
+      error: "other-uid",
       means: "conflict",
       says: 'metadata.uid: Invalid value: "11111111-2222-3333-4444-555555555555": field is immutable',
     },
     // The manifest is wrong.
     {
-      refusal: "custom-rule-other-words",
+      error: "custom-rule-other-words",
       means: "invalid",
       says: "spec.d: Forbidden: nope",
     },
     {
-      refusal: "unknown-field",
+      error: "unknown-field",
       means: "invalid",
       says: ".spec.replica: field not declared in schema",
     },
     {
-      refusal: "unknown-field-create",
+      error: "unknown-field-create",
       means: "invalid",
       says: 'Deployment in version "v1" cannot be handled as a Deployment: strict decoding error: unknown field "spec.replica"',
     },
     {
-      refusal: "custom-unknown-field",
+      error: "custom-unknown-field",
       means: "invalid",
       says: ".spec.sizes: field not declared in schema",
     },
     {
-      refusal: "several-faults",
+      error: "several-faults",
       means: "invalid",
       says: ".data.a: expected string, got &value.valueUnstructured{Value:1}; .foo: field not declared in schema",
     },
     {
-      refusal: "wrong-type",
+      error: "wrong-type",
       means: "invalid",
       says: ".spec.replicas: expected numeric (int or float), got string",
     },
     {
-      refusal: "custom-wrong-type",
+      error: "custom-wrong-type",
       means: "invalid",
       says: ".spec.version: expected string, got &value.valueUnstructured{Value:8}",
     },
     {
-      refusal: "map-instead-of-list",
+      error: "map-instead-of-list",
       means: "invalid",
       says: ".spec.template.spec.containers: expected list, got &{map[name:c]}",
     },
     {
-      refusal: "duplicate-key",
+      error: "duplicate-key",
       means: "invalid",
       says: '.spec.template.spec.containers[name="c"].env: duplicate entries for key [name="A"]',
     },
     {
-      refusal: "bad-quantity",
+      error: "bad-quantity",
       means: "invalid",
       says: "unable to convert unstructured object to apps/v1, Kind=Deployment: quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'",
     },
     {
-      refusal: "negative-number",
+      error: "negative-number",
       means: "invalid",
       says: "spec.minReadySeconds: Invalid value: -1: must be greater than or equal to 0",
     },
     {
-      refusal: "custom-invalid",
+      error: "custom-invalid",
       means: "invalid",
       says: "spec.count: Invalid value: -1: spec.count in body should be greater than or equal to 0",
     },
     {
-      refusal: "invalid-selector",
+      error: "invalid-selector",
       means: "invalid",
       says: 'spec.template.metadata.labels: Invalid value: {"app":"other"}: `selector` does not match template `labels`',
     },
     {
-      refusal: "name-mismatch",
+      error: "name-mismatch",
       means: "invalid",
       says: "the name of the object (good) does not match the name on the URL (bad)",
     },
     // Admission.
     {
-      refusal: "webhook-denies",
+      error: "webhook-denies",
       means: "invalid",
       says: 'admission webhook "deny.example.com" denied the request: images come from our registry only',
     },
     {
-      refusal: "policy-denies",
+      error: "policy-denies",
       means: "invalid",
       says: "configmaps \"w\" is forbidden: ValidatingAdmissionPolicy 'refusals' with binding 'refusals' denied request: no downgrade below 8.0",
     },
     {
-      refusal: "limit-range",
+      error: "limit-range",
       means: "invalid",
       says: 'persistentvolumeclaims "data" is forbidden: maximum storage usage per PersistentVolumeClaim is 1Mi, but request is 1Gi',
     },
     {
-      refusal: "webhook-unreachable",
+      error: "webhook-unreachable",
       means: "webhook-failed",
       says: 'Internal error occurred: failed calling webhook "absent.example.com": failed to call webhook: Post "https://127.0.0.1:1/?timeout=2s": dial tcp 127.0.0.1:1: connect: connection refused',
     },
     // Permissions, limits and the state of the cluster.
     {
-      refusal: "forbidden",
+      error: "forbidden",
       means: "forbidden",
       says: 'configmaps "a" is forbidden: User "user-1" cannot patch resource "configmaps" in API group "" in the namespace "refusals"',
     },
     {
-      refusal: "missing-service-account",
+      error: "missing-service-account",
       means: "forbidden",
       says: 'pods "p" is forbidden: error looking up service account refusals/nobody: serviceaccount "nobody" not found',
     },
     {
-      refusal: "quota",
+      error: "quota",
       means: "quota",
       says: 'configmaps "one" is forbidden: exceeded quota: q, requested: configmaps=1, used: configmaps=1, limited: configmaps=1',
     },
     {
-      refusal: "unauthorized",
+      error: "unauthorized",
       means: "unauthorized",
       says: "the API server rejected the credentials",
     },
     {
-      refusal: "missing-namespace",
+      error: "missing-namespace",
       means: "missing-namespace",
       says: 'namespaces "nowhere" not found',
     },
     {
-      refusal: "namespace-terminating",
+      error: "namespace-terminating",
       means: "terminating",
       says: 'configmaps "one" is forbidden: unable to create new content in namespace refusals-gone because it is being terminated',
     },
-    { refusal: "unknown-group", means: "unknown-kind", says: "404 page not found" },
+    { error: "unknown-group", means: "unknown-kind", says: "404 page not found" },
     {
-      refusal: "unknown-resource",
+      error: "unknown-resource",
       means: "unknown-kind",
       says: "the server could not find the requested resource",
     },
-    { refusal: "kind-not-ready", means: "throttled", says: "storage is (re)initializing" },
+    { error: "kind-not-ready", means: "throttled", says: "storage is (re)initializing" },
     {
-      refusal: "request-too-large",
+      error: "request-too-large",
       means: "too-large",
       says: "Request entity too large: limit is 3145728",
     },
     {
-      refusal: "config-map-too-long",
+      error: "config-map-too-long",
       means: "too-large",
       says: 'ConfigMap "big" is invalid: []: Too long: may not be more than 1048576 bytes',
     },
-  ])("$refusal → $means", ({ refusal, means, says }) => {
-    const error = translate(readApiError(refusal), { isSecret: false });
+  ])("$error → $means", ({ error: recorded, means, says }) => {
+    const error = translate(readApiError(recorded), { isSecret: false });
     expect(`${error.code}: ${error.message}`).toBe(`${means}: X/ns/a: ${says}`);
   });
 
@@ -205,18 +205,21 @@ describe("translateApiError", () => {
   // Admission can choose any status:
   // https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#response
   test.each(
-    ["webhook-denies", "policy-denies"].flatMap((refusal) =>
+    ["webhook-denies", "policy-denies"].flatMap((error) =>
       [400, 401, 403, 404, 409, 410, 413, 422, 429, 500, 503].map((status) => ({
-        refusal,
+        error,
         status,
       })),
     ),
-  )("$refusal with status $status is invalid, and keeps its message", ({ refusal, status }) => {
-    const denied = { ...readApiError(refusal), status, retryAfter: "1" };
-    const error = translate(denied, { isSecret: false });
-    expect(error.code).toBe("invalid");
-    expect(error.message).toMatch(/denied (?:the )?request: (?:images|no downgrade)/);
-  });
+  )(
+    "$error with status $status is invalid, and keeps its message",
+    ({ error: recorded, status }) => {
+      const denied = { ...readApiError(recorded), status, retryAfter: "1" };
+      const error = translate(denied, { isSecret: false });
+      expect(error.code).toBe("invalid");
+      expect(error.message).toMatch(/denied (?:the )?request: (?:images|no downgrade)/);
+    },
+  );
 
   test("a value that contains the word immutable does not make the field immutable", () => {
     const message = 'Invalid value: "field is immutable: no": must be a valid label';

@@ -7,13 +7,13 @@ import {
 } from "../../../../support/network/api-error-fixtures.ts";
 
 test.each([
-  { refusal: "secret-not-base64", means: "invalid", at: "" },
-  { refusal: "secret-wrong-type", means: "invalid", at: " at .data.password" },
-  { refusal: "secret-invalid-key", means: "invalid", at: " at data[pass word]" },
-  { refusal: "secret-tls-missing-key", means: "invalid", at: " at data[tls.crt], data[tls.key]" },
-  { refusal: "immutable-secret-type", means: "immutable", at: " at type" },
-])("keeps only the path and code for a Secret: $refusal", ({ refusal, means, at }) => {
-  const error = translate(readApiError(refusal), { isSecret: true });
+  { error: "secret-not-base64", means: "invalid", at: "" },
+  { error: "secret-wrong-type", means: "invalid", at: " at .data.password" },
+  { error: "secret-invalid-key", means: "invalid", at: " at data[pass word]" },
+  { error: "secret-tls-missing-key", means: "invalid", at: " at data[tls.crt], data[tls.key]" },
+  { error: "immutable-secret-type", means: "immutable", at: " at type" },
+])("keeps only the path and code for a Secret: $error", ({ error: recorded, means, at }) => {
+  const error = translate(readApiError(recorded), { isSecret: true });
   expect(error.message).toBe(
     `X/ns/a: rejected by the server${at} (${means}; message redacted because it may contain Secret values)`,
   );

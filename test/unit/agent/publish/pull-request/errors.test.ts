@@ -15,14 +15,14 @@ const RETRY_MS = 30_000;
 describe("forge errors", () => {
   test("a failing forge is not retried on every pass, and gets the update once it recovers", async () => {
     const fake = await openProposalStack();
-    fake.forge.refusal = new ForgeError("unreachable", "the forge is down");
+    fake.forge.error = new ForgeError("unreachable", "the forge is down");
     await snapshot(fake, proposed("x"));
     await snapshot(fake, proposed("x"));
     const { reads } = fake.forge;
     await snapshot(fake, proposed("x"));
     expect(fake.forge.reads).toBe(reads);
     expect(fake.stack.errors.get("forge")?.code).toBe("unreachable");
-    fake.forge.refusal = undefined;
+    fake.forge.error = undefined;
     await fake.clock.pass(RETRY_MS);
     await fake.stack.pullRequests.settle();
     expect(fake.forge.pulls).toHaveLength(1);
@@ -32,7 +32,7 @@ describe("forge errors", () => {
   test("the forge's Retry-After is respected", async () => {
     const fake = await openProposalStack();
     const retryAtMs = fake.clock.now() + 10 * RETRY_MS;
-    fake.forge.refusal = new ForgeError("rate-limited", "slow down", { retryAtMs });
+    fake.forge.error = new ForgeError("rate-limited", "slow down", { retryAtMs });
     await snapshot(fake, proposed("x"));
     const { reads } = fake.forge;
     await fake.clock.pass(9 * RETRY_MS);

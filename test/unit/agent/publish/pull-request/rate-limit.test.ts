@@ -85,7 +85,7 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
     const fake = await openProposalStack();
     const refusal = new ForgeError("refused", "no comments here");
     fake.forge.onRequest = (name) => {
-      fake.forge.refusal = name === "comment" ? refusal : undefined;
+      fake.forge.error = name === "comment" ? refusal : undefined;
     };
     await comeAndGo(fake, async (drifts) => {
       await snapshot(fake, ...drifts);
@@ -97,11 +97,11 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
     const fake = await openProposalStack();
     await comeAndGo(fake, async (drifts) => {
       if (drifts.length > 0) {
-        fake.forge.refusal = new ForgeError("unreachable", "the forge is down");
+        fake.forge.error = new ForgeError("unreachable", "the forge is down");
         fake.stack.pullRequests.refresh();
       }
       await snapshot(fake, ...drifts);
-      fake.forge.refusal = undefined;
+      fake.forge.error = undefined;
     });
     expect(fake.forge.pulls.length).toBeLessThanOrEqual(10);
   });

@@ -124,7 +124,7 @@ describe("polling of external targets", () => {
     fake.external.answer = async ({ signal }) =>
       new Promise((resolve) => {
         signal?.addEventListener("abort", () => {
-          resolve({ kind: "unreachable", fault: "timed-out" });
+          resolve({ kind: "unreachable", error: "timed-out" });
         });
       });
     await fake.clock.pass(POLL_MS);

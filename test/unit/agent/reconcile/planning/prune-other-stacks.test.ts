@@ -76,7 +76,7 @@ describe("with another configured stack that does not run in this process", () =
       title: "is unreachable",
       told: "the repository is down",
       break: (billing) => {
-        billing.refusal = new SourceError("unreachable", "the repository is down");
+        billing.error = new SourceError("unreachable", "the repository is down");
       },
     },
     {
@@ -101,7 +101,7 @@ describe("with another configured stack that does not run in this process", () =
       await fake.clock.pass(300_000);
       expect(billing.requests.filter((line) => line === "tip").length - asked).toBe(10);
       expect(fake.warnings).toEqual([expect.stringContaining(row.told)]);
-      billing.refusal = undefined;
+      billing.error = undefined;
       billing.commit({ "readme.md": "mended" });
       await fake.clock.pass(40_000);
       expect(deletes(fake)).toEqual([`delete ${A}`]);

@@ -73,10 +73,10 @@ describe("a kind that was unknown at checkout", () => {
     expect(deletes(fake)).toEqual([]);
     expect(holds(fake)).toEqual([expect.stringContaining(`hold ${A}: Boat.sea.example`)]);
     fake.cluster.notServed.clear();
-    fake.source.refusal = new SourceError("unreachable", "the repository is down");
+    fake.source.error = new SourceError("unreachable", "the repository is down");
     await passes(fake, 4);
     expect(deletes(fake)).toEqual([]);
-    fake.source.refusal = undefined;
+    fake.source.error = undefined;
     await passes(fake, 4);
     expect(deletes(fake)).toEqual([`delete ${A}`]);
   });
@@ -107,12 +107,12 @@ function keysOfOther(
   };
   const registry = new StackRegistry();
   registry.add("other", other);
-  const siblings = new OtherStacks(
+  const otherStacks = new OtherStacks(
     { ...stack.setup, otherStacks: [sibling] },
     registry,
     async () => other.status,
   ).describe(new Set([keyFrom(orphan)]));
-  return siblings[0]?.keys;
+  return otherStacks[0]?.keys;
 }
 
 describe("a written object that no watch shows yet", () => {

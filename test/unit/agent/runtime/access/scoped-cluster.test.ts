@@ -106,7 +106,7 @@ test("a tenant learns only the keys of a stack with other rights", async () => {
   const { setup } = openFakeStack({ sibling: { name: "bank", source: bank.source } }).stack;
   const seen = configOf("", "serviceAccount: a").stacks.map((config) => {
     const others = new OtherStacks({ ...setup, config }, registry, async () => bank.stack.status);
-    const [{ keys, manifests, readings }] = others.describe(new Set());
+    const [{ keys, manifests, rollouts: readings }] = others.describe(new Set());
     return [keys?.size, manifests.length, readings?.size];
   });
   expect(seen).toEqual([

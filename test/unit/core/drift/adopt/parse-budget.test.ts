@@ -24,18 +24,18 @@ function lines(count: number, draw: (index: number) => string): string {
 
 function edit(text: string, asked: readonly Asked[], readingMax = PARSE_BUDGET_MAX): Edited {
   const manifests = manifestsOf(text);
-  const budget = { left: readingMax };
+  const budget = { remaining: readingMax };
   const wishes = asked.map(([object, name, live]) => {
     const below = name === undefined ? [] : [{ kind: "field" as const, name }];
     const path = [{ kind: "field" as const, name: "m" }, ...below];
     return {
-      wish: { path, live, desired: undefined, isAddition: false },
+      edit: { path, live, desired: undefined, isAddition: false },
       location: manifests[object]?.location ?? { file: FILE, line: 1, column: 1 },
     };
   });
   const edited = editParts(FILE, { text, manifests }, { edits: wishes, budget });
   const count = edited.outcomes.filter(({ outcome }) => outcome === "edited").length;
-  return { ...edited, read: readingMax - budget.left, count };
+  return { ...edited, read: readingMax - budget.remaining, count };
 }
 
 const FILL = "x".repeat(40);
@@ -110,9 +110,9 @@ test("charges every file to the shared parse budget", () => {
   const { id } = manifest;
   const drifts = [{ id, class: "changed", path: "/a", desired: "old", live: "new" }] as const;
   const request = { manifests: [manifest], files: new Map([[FILE, text]]), drifts };
-  const budget = { left: 10 * text.length };
+  const budget = { remaining: 10 * text.length };
   expect(planAdoption({ ...request, budget }).edited).toHaveLength(1);
-  expect(budget.left).toBeLessThan(10 * text.length);
-  const spent = planAdoption({ ...request, budget: { left: 0 } });
+  expect(budget.remaining).toBeLessThan(10 * text.length);
+  const spent = planAdoption({ ...request, budget: { remaining: 0 } });
   expect(spent.refused.map(({ reason }) => reason)).toEqual(["too-large"]);
 });

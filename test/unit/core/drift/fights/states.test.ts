@@ -21,7 +21,7 @@ test.each<{
   readonly times: number;
   readonly atMinute: number;
   readonly rules?: FightRules;
-  readonly left?: UnenforcedPaths;
+  readonly unenforced?: UnenforcedPaths;
   readonly rows: readonly string[];
 }>([
   { what: "one revert is not a fight", times: 1, atMinute: 1, rows: [] },
@@ -40,26 +40,26 @@ test.each<{
     what: "contested, and the path is no longer enforced",
     times: 5,
     atMinute: 2,
-    left: new Map([["/data/x", "ignored"]]),
+    unenforced: new Map([["/data/x", "ignored"]]),
     rows: ["5 left: ignored"],
   },
   {
     what: "contested, and the object is no longer enforced",
     times: 5,
     atMinute: 2,
-    left: new Map([["", "mode off"]]),
+    unenforced: new Map([["", "mode off"]]),
     rows: ["5 left: mode off"],
   },
   {
     what: "contested, and another path is no longer enforced",
     times: 5,
     atMinute: 2,
-    left: new Map([["/data/y", "ignored"]]),
+    unenforced: new Map([["/data/y", "ignored"]]),
     rows: ["5 contested, contested now"],
   },
-])("$what", ({ times, atMinute, rules = FIGHT_RULES, left = new Map(), rows }) => {
+])("$what", ({ times, atMinute, rules = FIGHT_RULES, unenforced: left = new Map(), rows }) => {
   const { fights } = simulateFight(every(15_000, times * 15_000), 2 * MINUTE_MS, rules);
-  const at = { rules, nowMs: atMinute * MINUTE_MS, left };
+  const at = { rules, nowMs: atMinute * MINUTE_MS, unenforced: left };
   expect(listFights(fights, at).map(briefRow)).toEqual(rows);
 });
 

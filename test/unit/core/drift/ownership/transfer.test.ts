@@ -127,7 +127,7 @@ describe("planTransfer", () => {
     const plan = transfer(managed(body, entries), [
       ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
     ]);
-    expect([plan.patch.length, plan.left.length]).toEqual([0, 1]);
+    expect([plan.patch.length, plan.skipped.length]).toEqual([0, 1]);
   });
 
   test("transfers a field that was written through scale", () => {
@@ -148,12 +148,12 @@ describe("planTransfer", () => {
     const entry = entryOf(live, "kubectl-edit/Update");
     const moves = [{ entry, paths: set({ "f:data": { ".": {}, "f:b": {}, "f:c": {} } }) }];
     const input = { live, manager: "lockstep", apiVersion: "v1", moves };
-    const plan = planTransfer({ ...input, readings });
+    const plan = planTransfer({ ...input, byVersion: readings });
     expect(brief(plan, live)).toEqual([
       `lockstep/Apply {"f:data":{".":{},"f:a":{},"f:b":{}}}`,
       `kubectl-edit/Update {"f:data":{"f:c":{}}}`,
     ]);
-    expect(plan.left).toEqual(moves);
+    expect(plan.skipped).toEqual(moves);
     expect(planTransfer(input).patch).toEqual([]);
   });
 
@@ -184,7 +184,7 @@ describe("planTransfer", () => {
       apiVersion: "v1",
       moves: [move],
     });
-    expect([plan.patch.length, plan.left.length]).toEqual([0, 1]);
+    expect([plan.patch.length, plan.skipped.length]).toEqual([0, 1]);
   });
 
   test("an entry of Lockstep's at an older API version keeps it, and takes only paths of that version", () => {
@@ -194,7 +194,7 @@ describe("planTransfer", () => {
       ["kubectl-edit/Update", { "f:data": { "f:c": {} } }],
       ["peer/Apply", { "f:data": { "f:b": {} } }],
     ]);
-    expect(plan.left.map(({ entry }) => entry.manager)).toEqual(["peer"]);
+    expect(plan.skipped.map(({ entry }) => entry.manager)).toEqual(["peer"]);
     expect(brief(plan, live)[0]).toBe(`lockstep/Apply {"f:data":{"f:a":{},"f:c":{}}}`);
   });
 
@@ -213,7 +213,7 @@ describe("planTransfer", () => {
     const blocked = transfer(managed(body, [strange, edit]), [
       ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
     ]);
-    expect([blocked.patch.length, blocked.left.length]).toEqual([0, 1]);
+    expect([blocked.patch.length, blocked.skipped.length]).toEqual([0, 1]);
   });
 
   test("claims unowned paths, except on an object without any entry", () => {

@@ -15,7 +15,7 @@ it.each([
   "argocd.argoproj.io/hook: PostDelete",
 ])("leaves out and names an object with %s", (annotation) => {
   const what = `Job wipe is not applied: "${annotation}" is not part of a sync`;
-  expect(parse(annotation)).toMatchObject({ value: { manifests: [], lints: [{ what }] } });
+  expect(parse(annotation)).toMatchObject({ value: { manifests: [], warnings: [{ what }] } });
 });
 
 it.each([
@@ -30,5 +30,5 @@ it("reports a test Pod without its random name", () => {
   const text =
     "apiVersion: v1\nkind: Pod\nmetadata: { name: x7f2a, annotations: { helm.sh/hook: test } }";
   const what = 'A test Pod is not applied: "helm.sh/hook: test" is not part of a sync';
-  expect(parseFile({ path: "pod.yaml", text })).toMatchObject({ value: { lints: [{ what }] } });
+  expect(parseFile({ path: "pod.yaml", text })).toMatchObject({ value: { warnings: [{ what }] } });
 });

@@ -42,7 +42,7 @@ test.each([
     value: { spec: { field } },
     isChanged: true,
     usesSecret: false,
-    faults: [],
+    errors: [],
     warnings: [],
   });
 });
@@ -57,7 +57,7 @@ test.each([
 ])("%s is rejected", (field, message) => {
   expect(
     substitute({ field }, VARIABLES)
-      .faults.map(({ what }) => what)
+      .errors.map(({ what }) => what)
       .join(),
   ).toContain(message);
 });
@@ -150,7 +150,7 @@ test.each(["labels", "annotations"])("Flux's opt-out counts in %s", (field) => {
     metadata: { [field]: { "kustomize.toolkit.fluxcd.io/substitute": "disabled" } },
     a: "${UNSET}",
   };
-  expect(substitute(object, VARIABLES)).toMatchObject({ value: object, faults: [] });
+  expect(substitute(object, VARIABLES)).toMatchObject({ value: object, errors: [] });
 });
 
 const SECRET = {

@@ -7,7 +7,7 @@ import { planLines } from "../../../../support/plan/plan-lines.ts";
 import {
   appliedAt,
   hashOf,
-  memoryOf,
+  historyOf,
   NEW,
   NOW_MS,
   snapshotOf,
@@ -178,7 +178,7 @@ describe("dry runs before a change", () => {
         git: [a],
         rules: on,
         absent,
-        memory: memoryOf({
+        history: historyOf({
           "ConfigMap/shop/a": { preflight: { desiredHash: hashOf(a), outcome: "passed" } },
         }),
       },
@@ -191,7 +191,7 @@ describe("dry runs before a change", () => {
         git: [a],
         rules: on,
         absent,
-        memory: memoryOf({
+        history: historyOf({
           "ConfigMap/shop/a": { preflight: { desiredHash: hashOf(c), outcome: "passed" } },
         }),
       },
@@ -209,7 +209,7 @@ describe("dry runs before a change", () => {
 
 describe("backoff after a rejected write", () => {
   const refusal = { code: "forbidden", message: "no", retry: "after-change" } as const;
-  const refused = { desiredHash: hashOf(a), refusal, attempts: 3, retryAtMs: NOW_MS + 1 };
+  const refused = { desiredHash: hashOf(a), error: refusal, attempts: 3, retryAtMs: NOW_MS + 1 };
 
   test.each([
     {
@@ -219,7 +219,7 @@ describe("backoff after a rejected write", () => {
     },
     {
       title: "a temporary error is not reported as a stall",
-      refused: { ...refused, refusal: { ...refusal, retry: "after-wait" } as const },
+      refused: { ...refused, error: { ...refusal, retry: "after-wait" } as const },
       line: "hold ConfigMap/shop/a: refused forbidden [Pending]",
     },
     {
@@ -233,8 +233,8 @@ describe("backoff after a rejected write", () => {
       line: "apply ConfigMap/shop/a create [Pending]",
     },
   ])("$title", ({ refused: known, line }) => {
-    const memory = memoryOf({ "ConfigMap/shop/a": { refused: known } });
-    const snapshot = snapshotOf({ git: [a], absent: ["ConfigMap/shop/a"], memory });
+    const history = historyOf({ "ConfigMap/shop/a": { refused: known } });
+    const snapshot = snapshotOf({ git: [a], absent: ["ConfigMap/shop/a"], history });
     const decided = decide(snapshot);
     expect({ asked: decided.asked, lines: decided.lines }).toEqual({ asked: [], lines: [line] });
   });

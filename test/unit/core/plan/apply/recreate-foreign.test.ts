@@ -6,7 +6,12 @@ import { type Decided, decide, type QueryResults } from "../../../../support/pla
 import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { passRecord, resultsOf } from "../../../../support/plan/plan-builder.ts";
-import { appliedAt, memoryOf, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+import {
+  appliedAt,
+  historyOf,
+  OLD,
+  snapshotOf,
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "Service/shop/x";
 const ALLOWED = { "lockstep.dev/recreate": "allowed" };
@@ -24,7 +29,7 @@ function change(annotations: Readonly<Record<string, string>>, answers: QueryRes
 
 function briefly({ plan }: Decided): readonly (string | undefined)[] {
   const [object] = plan.objects;
-  return [object?.step?.why, object?.phase, object?.refusal?.code];
+  return [object?.step?.why, object?.phase, object?.error?.code];
 }
 
 describe("an immutable change of an object that has drift", () => {
@@ -67,7 +72,7 @@ describe("an existing object that this stack never applied", () => {
     const { plan, asked } = decide(snapshotOf({ git, before, live: [live], rules }), { refuse });
     const [object] = plan.objects;
     expect(object?.step?.why).not.toBe("recreate");
-    expect(object?.refusal?.message).toContain(
+    expect(object?.error?.message).toContain(
       "Lockstep will not recreate it: there is no record that this stack applied it",
     );
     expect(asked).not.toContain(`ask probe recreation ${ID}`);
@@ -90,17 +95,17 @@ describe("an object that Lockstep deleted to recreate it", () => {
     const { plan } = decide(snapshotOf({ ...git, live: [going()] }));
     const [object] = plan.objects;
     expect([object?.appliedRevision, object?.nextHistory.uid]).toEqual(["", ""]);
-    const memory = memoryOf({ [ID]: object?.nextHistory ?? {} });
-    const gone = decide(snapshotOf({ ...git, absent: [ID], memory }));
+    const history = historyOf({ [ID]: object?.nextHistory ?? {} });
+    const gone = decide(snapshotOf({ ...git, absent: [ID], history }));
     expect(gone.plan.objects[0]?.drifts).toEqual([]);
     expect(gone.plan.objects[0]?.step?.why).toBe("create");
   });
 
   test("is reported as missing if another client deleted it", () => {
-    const remembered = memoryOf({ [ID]: { appliedRevision: OLD, uid: "u" } });
-    const { plan } = decide(snapshotOf({ ...git, live: [going()], memory: remembered }));
-    const memory = memoryOf({ [ID]: plan.objects[0]?.nextHistory ?? {} });
-    const gone = decide(snapshotOf({ ...git, absent: [ID], memory }));
+    const remembered = historyOf({ [ID]: { appliedRevision: OLD, uid: "u" } });
+    const { plan } = decide(snapshotOf({ ...git, live: [going()], history: remembered }));
+    const history = historyOf({ [ID]: plan.objects[0]?.nextHistory ?? {} });
+    const gone = decide(snapshotOf({ ...git, absent: [ID], history }));
     expect(gone.plan.objects[0]?.drifts.map(({ drift }) => drift.class)).toEqual(["missing"]);
   });
 

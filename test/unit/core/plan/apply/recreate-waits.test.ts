@@ -52,20 +52,20 @@ describe("the dependent of an object that is recreated", () => {
 });
 
 /** A snapshot with only the changed Service. */
-function snapshot(memory?: ReadonlyMap<ObjectKey, ObjectHistory>, nowMs = NOW_MS): Snapshot {
+function snapshot(history?: ReadonlyMap<ObjectKey, ObjectHistory>, nowMs = NOW_MS): Snapshot {
   return snapshotOf({
     git: [service("2")],
     before: [service("1")],
     live: [appliedAt(service("1"), OLD)],
     nowMs,
-    ...(memory && { memory }),
+    ...(history && { history }),
   });
 }
 
 /** A pass at the retry time. */
-function next(memory?: ReadonlyMap<ObjectKey, ObjectHistory>, probe?: ProbeResult): Decided {
-  const nowMs = memory?.get(keyFrom(SERVICE))?.refused?.retryAtMs ?? NOW_MS;
-  return decide(snapshot(memory, nowMs), { refuse: REFUSES, ...(probe && { probe }) });
+function next(history?: ReadonlyMap<ObjectKey, ObjectHistory>, probe?: ProbeResult): Decided {
+  const nowMs = history?.get(keyFrom(SERVICE))?.refused?.retryAtMs ?? NOW_MS;
+  return decide(snapshot(history, nowMs), { refuse: REFUSES, ...(probe && { probe }) });
 }
 
 describe("an object that cannot be recreated yet", () => {
@@ -73,17 +73,17 @@ describe("an object that cannot be recreated yet", () => {
 
   test("sends no dry run before its retry time, and keeps its error", () => {
     const first = next(undefined, REFUSED);
-    const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
-    const again = decide(snapshot(memory, NOW_MS + 1), { refuse: REFUSES });
+    const history = learnOutcomes(first.plan, new Map(), first.snapshot);
+    const again = decide(snapshot(history, NOW_MS + 1), { refuse: REFUSES });
     expect(again.asked.filter((line) => /preflight|probe/.test(line))).toEqual([]);
-    expect(again.plan.objects[0]?.refusal).toEqual(first.plan.objects[0]?.refusal);
+    expect(again.plan.objects[0]?.error).toEqual(first.plan.objects[0]?.error);
     expect(again.plan.objects[0]?.phase).toBe("Stalled");
   });
 
   test("is recreated at its retry time if the replacement is accepted", () => {
     const first = next(undefined, REFUSED);
-    const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
-    expect(next(memory).plan.objects[0]?.step?.why).toBe("recreate");
+    const history = learnOutcomes(first.plan, new Map(), first.snapshot);
+    expect(next(history).plan.objects[0]?.step?.why).toBe("recreate");
   });
 
   test("is dry-run only once while a gate would hold its replacement", () => {
@@ -107,8 +107,8 @@ describe("an object that cannot be recreated yet", () => {
     };
     const answers = { refuse: { "ask preflight Kibana/shop/kb": "immutable" } };
     const first = decide(snapshotOf(git), answers);
-    const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
-    const again = decide(snapshotOf({ ...git, memory }), answers);
+    const history = learnOutcomes(first.plan, new Map(), first.snapshot);
+    const again = decide(snapshotOf({ ...git, history }), answers);
     const asked = [first, again].map((each) =>
       each.asked.filter((line) => line.includes("preflight")),
     );

@@ -8,7 +8,7 @@ import { planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
-  memoryOf,
+  historyOf,
   NEW,
   OLD,
   snapshotOf,
@@ -42,8 +42,8 @@ describe("a Job that may be recreated", () => {
   test("is kept, with the reason, if its replacement would be rejected", () => {
     const { plan } = change({ kind: "impossible", retry: "after-change", message: "no, policy" });
     const [object] = plan.objects;
-    expect([object?.step, object?.refusal?.code]).toEqual([undefined, "immutable"]);
-    expect(object?.refusal?.message).toContain(
+    expect([object?.step, object?.error?.code]).toEqual([undefined, "immutable"]);
+    expect(object?.error?.message).toContain(
       "because the replacement would be rejected: no, policy",
     );
   });
@@ -56,7 +56,7 @@ describe("a Job that may be recreated", () => {
       ...snapshot,
       probes: new Map([[key.replace("recreation\n", ""), { kind: "clean", object: {} }]]),
     });
-    expect([plan.queries.map(({ ask }) => ask), plan.objects[0]?.step]).toEqual([
+    expect([plan.queries.map(({ type: ask }) => ask), plan.objects[0]?.step]).toEqual([
       ["probe"],
       undefined,
     ]);
@@ -67,9 +67,14 @@ describe("a Job that may be recreated", () => {
     const first = decide(snapshotOf({ git: [before], live: [live] }));
     const desiredHash = first.plan.objects[0]?.step?.desiredHash ?? "";
     const refusal = { code: "immutable", message: "is immutable", retry: "never" } as const;
-    const refused = { desiredHash, refusal, attempts: 1, retryAtMs: Number.MAX_SAFE_INTEGER };
-    const memory = memoryOf({ [ID]: { refused } });
-    const { plan, asked } = decide(snapshotOf({ git: [before], live: [live], memory }));
+    const refused = {
+      desiredHash,
+      error: refusal,
+      attempts: 1,
+      retryAtMs: Number.MAX_SAFE_INTEGER,
+    };
+    const history = historyOf({ [ID]: { refused } });
+    const { plan, asked } = decide(snapshotOf({ git: [before], live: [live], history }));
     expect([first.plan.objects[0]?.step?.why, plan.objects[0]?.step]).toEqual([
       "revert",
       undefined,
@@ -109,7 +114,7 @@ function refusedChange(row: Row): { readonly brief: string; readonly says: strin
   const rules = { isPreflighted: true, neverRecreate: row.neverRecreate };
   const snapshot = snapshotOf({ git: [next], before: [old], live: [live], rules });
   const [object] = decide(snapshot, { refuse: { [`ask preflight ${id}`]: code } }).plan.objects;
-  const parts = [object?.action, object?.phase, object?.refusal?.code];
+  const parts = [object?.action, object?.phase, object?.error?.code];
   const brief = parts.filter((part) => part !== undefined).join(" ");
   return { brief, says: object?.cause?.message ?? "" };
 }
@@ -210,7 +215,7 @@ describe("a change that the API server rejects", () => {
       rules: { isPreflighted: true },
     });
     const { plan } = decide(snapshot, { refuse: { "ask preflight Service/shop/x": "immutable" } });
-    expect(plan.objects[0]?.refusal?.code).toBe("invalid");
+    expect(plan.objects[0]?.error?.code).toBe("invalid");
   });
 
   test("a dry run precedes each recreate, even with preflight off", () => {
@@ -225,10 +230,15 @@ describe("a change that the API server rejects", () => {
     const refusal = { code: "immutable", message: "is immutable", retry: "after-change" } as const;
     const { plan: first } = change();
     const desiredHash = first.objects[0]?.step?.desiredHash ?? "";
-    const refused = { desiredHash, refusal, attempts: 1, retryAtMs: Number.MAX_SAFE_INTEGER };
-    const memory = memoryOf({ [ID]: { refused, preflight: { desiredHash, outcome: refusal } } });
+    const refused = {
+      desiredHash,
+      error: refusal,
+      attempts: 1,
+      retryAtMs: Number.MAX_SAFE_INTEGER,
+    };
+    const history = historyOf({ [ID]: { refused, preflight: { desiredHash, outcome: refusal } } });
     const live = [appliedAt(before, OLD)];
-    const { plan } = decide(snapshotOf({ git: [after], before: [before], live, memory }));
+    const { plan } = decide(snapshotOf({ git: [after], before: [before], live, history }));
     expect(plan.objects[0]?.step?.why).toBe("change");
   });
 
@@ -241,14 +251,14 @@ describe("a change that the API server rejects", () => {
     const snapshot = snapshotOf({ git: [held, target], before: [before], live, rules });
     const { plan, asked } = decide(snapshot, { refuse: { [PREFLIGHT]: "immutable" } });
     const object = plan.objects.find(({ ref }) => ref.id.kind === "Job");
-    expect([object?.phase, object?.refusal, object?.step]).toEqual([
+    expect([object?.phase, object?.error, object?.step]).toEqual([
       "DelayingChanges",
       undefined,
       undefined,
     ]);
     expect(asked).toContain(PREFLIGHT);
-    const memory = memoryOf({ [ID]: object?.nextHistory ?? {} });
-    expect(decide({ ...snapshot, memory }).asked).not.toContain(PREFLIGHT);
+    const history = historyOf({ [ID]: object?.nextHistory ?? {} });
+    expect(decide({ ...snapshot, history }).asked).not.toContain(PREFLIGHT);
   });
 });
 

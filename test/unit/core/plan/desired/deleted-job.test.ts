@@ -5,7 +5,7 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
-  memoryOf,
+  historyOf,
   NEW,
   OLD,
   snapshotOf,
@@ -16,7 +16,7 @@ const ID = "Job.batch/shop/migrate";
 describe("a Job that was deleted before a pass saw it end", () => {
   const job = manifest(ID, { spec: "{tag: '1'}" });
   const live = appliedAt(job, NEW);
-  const memory = memoryOf({ [ID]: { uid: uidOf(live), appliedRevision: NEW } });
+  const history = historyOf({ [ID]: { uid: uidOf(live), appliedRevision: NEW } });
 
   function ended(type: string): JsonObject {
     return { ...live, status: { conditions: [{ type, status: "True" }] } };
@@ -34,7 +34,7 @@ describe("a Job that was deleted before a pass saw it end", () => {
       is: undefined,
     },
   ])("$title", ({ gone, step, is }) => {
-    const { plan } = decide(snapshotOf({ git: [job], absent: [ID], gone, memory }));
+    const { plan } = decide(snapshotOf({ git: [job], absent: [ID], gone, history }));
     const [object] = plan.objects;
     expect([object?.step?.why, object?.nextHistory.ended?.outcome]).toEqual([step, is]);
   });
@@ -47,7 +47,7 @@ describe("a Job that was deleted before a pass saw it end", () => {
         before: [job],
         absent: [ID],
         gone: [ended("Complete")],
-        memory: memoryOf({ [ID]: { uid: uidOf(live), appliedRevision: OLD } }),
+        history: historyOf({ [ID]: { uid: uidOf(live), appliedRevision: OLD } }),
       }),
     );
     expect(plan.objects[0]?.step?.why).toBe("create");

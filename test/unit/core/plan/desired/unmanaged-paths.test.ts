@@ -46,7 +46,7 @@ describe("unmanaged paths", () => {
     ]);
     expect(valueAt(step?.desired, "data")).toEqual({ y: "1" });
     expect(JSON.stringify(step?.transfer)).not.toContain('"f:x"');
-    expect(plan.lints.map(({ what }) => what)).toEqual([
+    expect(plan.warnings.map(({ what }) => what)).toEqual([
       "data.x of ConfigMap/shop/a is applied only when the object is created: an ignore rule covers it",
     ]);
   });
@@ -109,8 +109,8 @@ describe("unmanaged paths", () => {
     const done = { status: { conditions: [{ type: "Complete", status: "True" }] } };
     const noted = editObject(appliedAt(job, NEW), "tool", yaml("spec: {note: b}"));
     const first = decide(snapshotOf({ git: [job], live: [{ ...noted, ...done }], rules: tooled }));
-    const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
-    const gone = snapshotOf({ git: [job], absent: [id], rules: tooled, memory });
+    const history = learnOutcomes(first.plan, new Map(), first.snapshot);
+    const gone = snapshotOf({ git: [job], absent: [id], rules: tooled, history });
     expect(decide(gone).lines).toEqual([`keep ${id} [Done]`]);
   });
 });

@@ -7,7 +7,7 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { passRecord, resultsOf } from "../../../../support/plan/plan-builder.ts";
 import {
   appliedAt,
-  memoryOf,
+  historyOf,
   NEW,
   OLD,
   snapshotOf,
@@ -33,15 +33,15 @@ const git = chain("1.4.0");
 const [db, api] = git;
 
 /** A history in which all three were applied at this commit. */
-function appliedOnce(appliedRevision: string): ReturnType<typeof memoryOf> {
-  return memoryOf({
+function appliedOnce(appliedRevision: string): ReturnType<typeof historyOf> {
+  return historyOf({
     [DB]: { appliedRevision },
     [API]: { appliedRevision },
     [WEB]: { appliedRevision },
   });
 }
 
-const allGone: WrittenSnapshot = { git, absent: [DB, API, WEB], memory: appliedOnce(NEW) };
+const allGone: WrittenSnapshot = { git, absent: [DB, API, WEB], history: appliedOnce(NEW) };
 
 describe("restoring deleted objects that depend on each other", () => {
   test.each<{
@@ -97,7 +97,7 @@ describe("restoring deleted objects that depend on each other", () => {
         ...allGone,
         git: chain("1.5.0"),
         before: chain("1.4.0"),
-        memory: appliedOnce(OLD),
+        history: appliedOnce(OLD),
       },
       lines: [
         `apply ${DB} create: missing reverted [Pending]`,

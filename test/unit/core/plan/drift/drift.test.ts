@@ -10,7 +10,7 @@ import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { planLines } from "../../../../support/plan/plan-lines.ts";
 import {
   appliedAt,
-  memoryOf,
+  historyOf,
   NEW,
   OLD,
   runningAt,
@@ -80,7 +80,7 @@ describe("drift of one object", () => {
       snapshot: {
         git: [a],
         live: [byKubectl(live, "metadata: {annotations: {lockstep.dev/revision: null}}")],
-        memory: memoryOf({ "ConfigMap/shop/a": { appliedRevision: NEW } }),
+        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW } }),
       },
       asked: dryRun,
       lines: ["revert ConfigMap/shop/a [Ready]"],
@@ -142,7 +142,7 @@ describe("drift of one object", () => {
       snapshot: {
         git: [a],
         seen: { "ConfigMap/shop/a": { kind: "unreadable", reason: "no list" } },
-        memory: memoryOf({ "ConfigMap/shop/a": { appliedRevision: NEW, uid: "before" } }),
+        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW, uid: "before" } }),
       },
       asked: [],
       lines: [
@@ -160,7 +160,7 @@ describe("drift of one object", () => {
       snapshot: {
         git: [a],
         absent: ["ConfigMap/shop/a"],
-        memory: memoryOf({ "ConfigMap/shop/a": { appliedRevision: NEW, uid: "before" } }),
+        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW, uid: "before" } }),
       },
       asked: [],
       lines: ["apply ConfigMap/shop/a create: missing reverted [Pending]"],
@@ -202,8 +202,8 @@ describe("a converged stack", () => {
 
   test("the second pass sends no query and changes nothing", () => {
     const first = decide(snapshotOf(written));
-    const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
-    expect(planLines(planPass(snapshotOf({ ...written, memory })))).toEqual([
+    const history = learnOutcomes(first.plan, new Map(), first.snapshot);
+    expect(planLines(planPass(snapshotOf({ ...written, history })))).toEqual([
       "keep ConfigMap/shop/a [Ready]",
       "keep Elasticsearch/shop/es [Ready]",
       "keep Kibana/shop/kb [Ready]",
@@ -212,9 +212,9 @@ describe("a converged stack", () => {
 
   test("an edit of a value that we own causes a dry run of only that object", () => {
     const first = decide(snapshotOf(written));
-    const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
+    const history = learnOutcomes(first.plan, new Map(), first.snapshot);
     const [, ...others] = written.live ?? [];
-    const edited = snapshotOf({ ...written, live: [byKubectl(), ...others], memory });
+    const edited = snapshotOf({ ...written, live: [byKubectl(), ...others], history });
     expect(planLines(planPass(edited))).toEqual(dryRun);
   });
 });

@@ -13,8 +13,8 @@ import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
+  historyOf,
   keyFrom,
-  memoryOf,
   NEW,
   OLD,
   snapshotOf,
@@ -39,7 +39,7 @@ function lookAt(
   return snapshotOf({
     git: [a],
     live: [taken],
-    memory: memoryOf({ [ID]: { fights, appliedRevision: NEW } }),
+    history: historyOf({ [ID]: { fights, appliedRevision: NEW } }),
     nowMs,
     ...written,
   });
@@ -101,7 +101,7 @@ describe("a fight over a field", () => {
         git: [a2],
         before: [a],
         live: [editObject(appliedAt(a, OLD), "rival", yaml("data: {x: '9'}"))],
-        memory: memoryOf({ [ID]: { fights, appliedRevision: OLD } }),
+        history: historyOf({ [ID]: { fights, appliedRevision: OLD } }),
       },
       lines: [`apply ${ID} change: Contested + ${CONTESTED} [ApplyingChanges]`],
       requeueAtMs: undefined,
@@ -111,7 +111,7 @@ describe("a fight over a field", () => {
       nowMs: LAST_MS + 60 * MINUTE_MS,
       written: {
         rules: rulesWith({ onBudget: "stop" }),
-        memory: memoryOf({ [ID]: { fights: held(fights), appliedRevision: NEW } }),
+        history: historyOf({ [ID]: { fights: held(fights), appliedRevision: NEW } }),
       },
       lines: [`keep ${ID}: Contested + ${CONTESTED} [Ready]`],
       requeueAtMs: undefined,
@@ -130,8 +130,8 @@ describe("a fight over a field", () => {
   });
 
   test("one Contested condition reports both a fight and repeated conflicts", () => {
-    const memory = memoryOf({ [ID]: { fights, appliedRevision: NEW, conflictCount: 3 } });
-    const { plan } = decide(lookAt(LAST_MS + 1_000, { memory }));
+    const history = historyOf({ [ID]: { fights, appliedRevision: NEW, conflictCount: 3 } });
+    const { plan } = decide(lookAt(LAST_MS + 1_000, { history }));
     const contested = plan.objects[0]?.conditions.filter(({ type }) => type === "Contested");
     expect(contested?.map(({ message }) => message)).toEqual([
       "k9s and rival changed data.x 5 times: further reverts are rate-limited; another client updates it faster than Lockstep can revert; retrying",
@@ -155,7 +155,7 @@ describe("which outcomes count as a revert", () => {
       what: "a rejected write does not count",
       result: {
         kind: "refused",
-        refusal: { code: "forbidden", message: "no", retry: "after-change" },
+        error: { code: "forbidden", message: "no", retry: "after-change" },
       },
       count: 5,
     },

@@ -38,7 +38,7 @@ function asking(live: JsonObject, what: string): JsonObject {
 /** The step, its data, the status of the request, and the action for each drift. */
 function brief(plan: ObjectPlan | undefined): string {
   if (plan === undefined) return "no object";
-  const { step, answer, drifts, conditions } = plan;
+  const { step, acknowledge: answer, drifts, conditions } = plan;
   const data =
     step === undefined ? "no step" : `${step.why} ${JSON.stringify(step.desired["data"])}`;
   const asked = conditions.find(({ type }) => type === "RevertRequested");
@@ -153,9 +153,9 @@ describe("a revert request", () => {
   test("an accepted request is still acknowledged after the revert has removed its manager", () => {
     const rules = { mode: "observe" } as const;
     const first = decide(snapshotOf({ git: [written], live: [asking(edited, "anna")], rules }));
-    const memory = learnOutcomes(first.plan, new Map(), first.snapshot);
+    const history = learnOutcomes(first.plan, new Map(), first.snapshot);
     const taken = asking(edit(appliedAt(written, NEW), "ben", "{y: '9'}"), "anna");
-    const next = { ...snapshotOf({ git: [written], live: [taken], rules }), memory };
+    const next = { ...snapshotOf({ git: [written], live: [taken], rules }), history };
     expect(brief(decide(next).plan.objects[0])).toBe(
       "no step | answered | kubectl-annotate requested a revert of the changes by anna: there is no drift to revert | /data/y observed",
     );

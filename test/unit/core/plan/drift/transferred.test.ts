@@ -14,7 +14,7 @@ const edited = editObject(appliedAt(a, NEW), "kubectl-edit", yaml("data: {y: '2'
 const REFUSED: StepResult = {
   kind: "refused",
   isHalfDone: true,
-  refusal: { code: "webhook-failed", message: "no", retry: "after-wait" },
+  error: { code: "webhook-failed", message: "no", retry: "after-wait" },
 };
 
 /** The plan after a revert with this result, and after the edits of `meanwhile`. */
@@ -24,9 +24,9 @@ function linesAfter(
 ): readonly string[] {
   const { plan, snapshot } = decide(snapshotOf({ git: [a], live: [edited] }));
   const transfer = plan.objects[0]?.step?.transfer ?? [];
-  const memory = learnOutcomes(plan, new Map([[keyFrom(ID), result]]), snapshot);
+  const history = learnOutcomes(plan, new Map([[keyFrom(ID), result]]), snapshot);
   const live = meanwhile(patchOwners(edited, transfer));
-  const next = snapshotOf({ git: [a], live: [live], memory, nowMs: snapshot.nowMs + 120_000 });
+  const next = snapshotOf({ git: [a], live: [live], history, nowMs: snapshot.nowMs + 120_000 });
   return decide(next).lines;
 }
 

@@ -6,8 +6,8 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
+  historyOf,
   keyFrom,
-  memoryOf,
   NEW,
   NOW_MS,
   OLD,
@@ -152,7 +152,7 @@ describe("orphans that are not enforced", () => {
       title: "its annotation was added later and is in the history",
       snapshot: {
         before: [settings("1")],
-        memory: memoryOf({ "ConfigMap/shop/a": { ownMode: "observe" } }),
+        history: historyOf({ "ConfigMap/shop/a": { ownMode: "observe" } }),
       },
       line: "keep orphan ConfigMap/shop/a: mode observe (set by annotation) disables pruning",
     },
@@ -160,7 +160,7 @@ describe("orphans that are not enforced", () => {
       title: "its annotation was removed before the object",
       snapshot: {
         before: [settings("1", "create-only")],
-        memory: memoryOf({ "ConfigMap/shop/a": { ownMode: "none" } }),
+        history: historyOf({ "ConfigMap/shop/a": { ownMode: "none" } }),
       },
       line: "delete orphan ConfigMap/shop/a: removed from Git",
     },

@@ -6,8 +6,8 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
+  historyOf,
   keyOf,
-  memoryOf,
   NEW,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -24,7 +24,7 @@ function decideAfter(resourceVersion: string): ReturnType<typeof decide> {
   const snapshot = snapshotOf({
     git: [a],
     live: [live],
-    memory: memoryOf({ "ConfigMap/shop/a": { appliedRevision: NEW } }),
+    history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW } }),
   });
   return decide({ ...snapshot, edits: new Map([[keyOf(live), seen]]) });
 }

@@ -39,7 +39,7 @@ function kibana(version: string): ReturnType<typeof manifest> {
  * the Secret.
  */
 function upgrade(cached?: ExternalResult, more: Partial<WrittenSnapshot> = {}): WrittenSnapshot {
-  const reading = { answer: cached ?? UNPOLLED, secretVersion: "7", source: "cache" } as const;
+  const reading = { result: cached ?? UNPOLLED, secretVersion: "7", freshness: "cache" } as const;
   return {
     git: [kibana("9.1.0")],
     before: [kibana("8.19.2")],
@@ -50,7 +50,7 @@ function upgrade(cached?: ExternalResult, more: Partial<WrittenSnapshot> = {}): 
 }
 
 function decided(written: WrittenSnapshot, answer: ExternalResult): ReturnType<typeof decide> {
-  const answers: QueryResults = { external: { answer, secretVersion: "7" } };
+  const answers: QueryResults = { external: { result: answer, secretVersion: "7" } };
   return decide(snapshotOf(written), answers);
 }
 
@@ -60,7 +60,7 @@ function held(reason: string, have: string): string {
 
 const AT_NEW = { kind: "version", version: "9.1.0" } as const;
 const AT_OLD = { kind: "version", version: "8.19.2" } as const;
-const REFUSED = { kind: "unreachable", fault: "unauthorized" } as const;
+const REFUSED = { kind: "unreachable", error: "unauthorized" } as const;
 
 describe("a target outside the cluster", () => {
   test.each<readonly [string, ExternalResult | undefined, ExternalResult, boolean, string]>([
@@ -82,7 +82,7 @@ describe("a target outside the cluster", () => {
     const { asked, lines, plan } = decided(upgrade(cached), answer);
     expect(asked.filter((each) => each === ASK)).toHaveLength(asks ? 1 : 0);
     expect(lines).toEqual([line]);
-    expect(plan.outside).toEqual([
+    expect(plan.externalTargets).toEqual([
       { ref: { id: idFrom("Secret/shop/cloud"), apiVersion: "v1" }, kind: KIND },
     ]);
   });
@@ -147,11 +147,11 @@ describe("a target outside the cluster", () => {
       live: [SECRET, runningAt(kibana("9.1.0"), NEW, "9.1.0")],
     });
     const { asked, plan } = decided(rest, AT_NEW);
-    expect([asked.filter((each) => each === ASK), plan.outside]).toEqual([[], []]);
+    expect([asked.filter((each) => each === ASK), plan.externalTargets]).toEqual([[], []]);
   });
 
   test("opens the gate without another query if its result is fresh", () => {
-    const fresh = { answer: AT_NEW, secretVersion: "6", source: "fresh" } as const;
+    const fresh = { result: AT_NEW, secretVersion: "6", freshness: "fresh" } as const;
     const snapshot = snapshotOf(upgrade(undefined, { external: new Map([[KEY, fresh]]) }));
     expect(planLines(planPass(snapshot))).not.toContain(ASK);
   });

@@ -20,10 +20,10 @@ describe("only a fresh read opens a gate", () => {
     before: [es("9.1.0"), kb("8.19.2")],
     live: running("9.1.0", "8.19.2"),
   };
-  const memory = remembered(written);
+  const history = remembered(written);
 
   test("if the cache shows it open, both ends are read once and nothing is written yet", () => {
-    expect(planLines(planPass(snapshotOf({ ...written, memory })))).toEqual([
+    expect(planLines(planPass(snapshotOf({ ...written, history })))).toEqual([
       "ask rollout Elasticsearch/shop/es",
       "ask rollout Kibana/shop/kb",
     ]);
@@ -31,7 +31,7 @@ describe("only a fresh read opens a gate", () => {
 
   test("if fresh reads show it open, the write needs no further query", () => {
     const fresh = ["Elasticsearch/shop/es", "Kibana/shop/kb"];
-    expect(planLines(planPass(snapshotOf({ ...written, memory, fresh })))).toEqual([
+    expect(planLines(planPass(snapshotOf({ ...written, history, fresh })))).toEqual([
       "keep Elasticsearch/shop/es [Ready]",
       "apply Kibana/shop/kb change [ApplyingChanges]",
     ]);
@@ -42,7 +42,7 @@ describe("only a fresh read opens a gate", () => {
       ...written,
       live: [runningAt(es("9.1.0"), OLD, "8.19.2"), runningAt(kb("8.19.2"), OLD, "8.19.2")],
     };
-    expect(planLines(planPass(snapshotOf({ ...shut, memory: remembered(shut) })))).toEqual([
+    expect(planLines(planPass(snapshotOf({ ...shut, history: remembered(shut) })))).toEqual([
       "keep Elasticsearch/shop/es [ApplyingChanges]",
       "hold Kibana/shop/kb: Elasticsearch/shop/es VersionBehind 8.19.2<9.1.0 [DelayingChanges]",
     ]);
@@ -78,7 +78,7 @@ describe("only a fresh read opens a gate", () => {
   });
 
   test("a fresh read closes a gate that the cache shows open", () => {
-    const stale = snapshotOf({ ...written, memory });
+    const stale = snapshotOf({ ...written, history });
     const { lines } = decide(stale, {
       fresh: [runningAt(es("9.1.0"), OLD, "8.19.2")],
     });
@@ -99,7 +99,7 @@ function web(count: number): Manifest {
 }
 
 /** The history after an earlier pass over the same state, so that no drift query is left. */
-function remembered(written: WrittenSnapshot): Snapshot["memory"] {
+function remembered(written: WrittenSnapshot): Snapshot["history"] {
   const { plan, snapshot } = decide(snapshotOf(written));
   return learnOutcomes(plan, new Map(), snapshot);
 }

@@ -20,7 +20,7 @@ import { long, manifest, yaml } from "../../../../support/plan/graph-builders.ts
 import {
   appliedAt,
   hashOf,
-  memoryOf,
+  historyOf,
   NOW_MS,
   OLD,
   runningAt,
@@ -87,7 +87,7 @@ describe("no deadlock is reported", () => {
     },
     {
       title: "if the API server rejected a member's change",
-      snapshot: circle({}, { memory: refusedNow() }),
+      snapshot: circle({}, { history: refusedNow() }),
     },
     {
       title: "if the API server rejects a member's dry run",
@@ -168,7 +168,7 @@ function gone(): WrittenSnapshot {
     before: [es("9.4.0"), kb("9.4.0"), es2, last],
     live: [...RUNNING, runningAt(es2, OLD, "9.0.0")],
     absent: [deleted],
-    memory: memoryOf({ [deleted]: { appliedRevision: OLD, uid: "before" } }),
+    history: historyOf({ [deleted]: { appliedRevision: OLD, uid: "before" } }),
   };
 }
 
@@ -186,10 +186,10 @@ function hanging(): Manifest {
   return manifest("Deployment.apps/shop/hangs", { spec: "{replicas: 1}" });
 }
 
-function refusedNow(): NonNullable<WrittenSnapshot["memory"]> {
+function refusedNow(): NonNullable<WrittenSnapshot["history"]> {
   const refusal = { code: "forbidden", message: "no", retry: "after-change" } as const;
   const desiredHash = hashOf(kb("9.1.0", { after: NEW_ONE }));
-  return memoryOf({
-    [long(KB)]: { refused: { desiredHash, refusal, attempts: 1, retryAtMs: NOW_MS + 1 } },
+  return historyOf({
+    [long(KB)]: { refused: { desiredHash, error: refusal, attempts: 1, retryAtMs: NOW_MS + 1 } },
   });
 }

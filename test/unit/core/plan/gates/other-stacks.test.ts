@@ -22,9 +22,9 @@ const DOWN: WrittenSnapshot = {
 
 /** The plan for a downgrade of the target, while the stack `billing` has these live objects. */
 function lowered(seen: readonly JsonObject[], answers: QueryResults = {}): readonly string[] {
-  const readings = new Map(seen.map((each) => [keyOf(each), readingOf(each, "cache")]));
+  const rollouts = new Map(seen.map((each) => [keyOf(each), readingOf(each, "cache")]));
   const { asked, lines } = decide(
-    snapshotOf({ ...DOWN, siblings: [billing({ readings })] }),
+    snapshotOf({ ...DOWN, otherStacks: [billing({ rollouts })] }),
     answers,
   );
   return [...asked.filter((line) => line.includes("kb") || line.includes("user")), ...lines];
@@ -73,17 +73,17 @@ describe("a downgrade waits for live dependents in other stacks", () => {
   });
 
   test("only the objects that the other stack lists as referring are searched", () => {
-    const readings = new Map([[keyOf(ahead), readingOf(ahead, "cache")]]);
+    const rollouts = new Map([[keyOf(ahead), readingOf(ahead, "cache")]]);
     const lines = [[keyOf(ahead)], []].flatMap((keys) => {
-      const siblings = [billing({ readings, referring: new Set(keys) })];
-      return decide(snapshotOf({ ...DOWN, siblings })).lines;
+      const otherStacks = [billing({ rollouts, referring: new Set(keys) })];
+      return decide(snapshotOf({ ...DOWN, otherStacks })).lines;
     });
     expect(lines).toEqual([HELD, GOES]);
   });
 });
 
 test("a downgrade is requeued by the stack of the dependent that holds it", () => {
-  const readings = new Map([[keyOf(ahead), readingOf(ahead, "cache")]]);
-  const { plan, snapshot } = decide(snapshotOf({ ...DOWN, siblings: [billing({ readings })] }));
+  const rollouts = new Map([[keyOf(ahead), readingOf(ahead, "cache")]]);
+  const { plan, snapshot } = decide(snapshotOf({ ...DOWN, otherStacks: [billing({ rollouts })] }));
   expect([...findAwaitedStacks(plan, snapshot)]).toEqual(["billing"]);
 });

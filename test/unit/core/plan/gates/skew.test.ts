@@ -4,7 +4,7 @@ import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
-  memoryOf,
+  historyOf,
   OLD,
   runningAt,
   snapshotOf,
@@ -103,7 +103,7 @@ describe("reverts and live edges also respect version skew", () => {
         before: [es("9.1.0"), kb("9.1.0")],
         live: [runningAt(es("9.1.0"), OLD, "8.19.2")],
         absent: ["Kibana/shop/kb"],
-        memory: memoryOf({ "Kibana/shop/kb": { appliedRevision: OLD, uid: "before" } }),
+        history: historyOf({ "Kibana/shop/kb": { appliedRevision: OLD, uid: "before" } }),
       },
       lines: [
         "keep Elasticsearch/shop/es [ApplyingChanges]",
@@ -117,7 +117,7 @@ describe("reverts and live edges also respect version skew", () => {
         before: [es("9.1.0"), kb("9.1.0")],
         live: [runningAt(es("9.1.0"), OLD, "9.1.0")],
         absent: ["Kibana/shop/kb"],
-        memory: memoryOf({ "Kibana/shop/kb": { appliedRevision: OLD, uid: "before" } }),
+        history: historyOf({ "Kibana/shop/kb": { appliedRevision: OLD, uid: "before" } }),
       },
       lines: [
         "keep Elasticsearch/shop/es [Ready]",
@@ -169,7 +169,7 @@ describe("reverts and live edges also respect version skew", () => {
         ],
         absent: ["Kibana/shop/kb"],
         seen: { "ConfigMap/shop/none": { kind: "absent" } },
-        memory: memoryOf({ "Kibana/shop/kb": { appliedRevision: OLD } }),
+        history: historyOf({ "Kibana/shop/kb": { appliedRevision: OLD } }),
       },
       lines: [
         "revert Elasticsearch/shop/es: ConfigMap/shop/none TargetNotFound it is neither in the cluster nor in Git<exists + changed /spec/version by kubectl-edit reverted [DelayingChanges]",

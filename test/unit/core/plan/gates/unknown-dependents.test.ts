@@ -55,7 +55,7 @@ const low = runningAt(kb("8.19.2"), OLD, "8.19.2");
 const KIBANAS = { group: "kibana.k8s.elastic.co", kind: "Kibana", reason: "no" } as const;
 
 function lowered(dependents: Partial<FoundDependents>): readonly string[] {
-  const found = { objects: [], unseen: [], ...dependents };
+  const found = { objects: [], listFailed: [], ...dependents };
   const { asked, lines } = decide(snapshotOf(DOWN), { dependents: found, fresh: found.objects });
   return [...asked.filter((line) => line === ASK || line.includes("kb")), ...lines];
 }
@@ -90,7 +90,7 @@ describe("before a downgrade, the cluster is searched for dependents", () => {
     },
     {
       title: "a kind that may not be listed",
-      found: { unseen: [{ ...KIBANAS, isForbidden: true }] },
+      found: { listFailed: [{ ...KIBANAS, isForbidden: true }] },
       want: [
         ASK,
         "hold Elasticsearch/shop/es: Kibana/* Unreadable its objects cannot be listed (no), so a dependent may still run a version above 8.19.2; grant the agent get, list and watch on this kind in all namespaces<8.19.2 [DelayingChanges]",
@@ -125,11 +125,11 @@ test("the cluster is not searched while a known dependent holds the downgrade, o
 
 test("a failed list is retried after 30 s, and an unmanaged dependent that holds is watched", () => {
   const unseen = [{ ...KIBANAS, isForbidden: false }];
-  const blind = decide(snapshotOf(DOWN), { dependents: { objects: [], unseen } });
+  const blind = decide(snapshotOf(DOWN), { dependents: { objects: [], listFailed: unseen } });
   expect(blind.plan.requeueAtMs).toBe(NOW_MS + 30_000);
   const objects = [byOther(high)];
   const { plan, snapshot } = decide(snapshotOf(DOWN), {
-    dependents: { objects, unseen: [] },
+    dependents: { objects, listFailed: [] },
     fresh: objects,
   });
   expect(

@@ -23,7 +23,7 @@ import {
 /** The snapshot after a pass that wrote nothing. */
 function learn(snapshot: Snapshot): Snapshot {
   const decided = decide(snapshot);
-  return { ...decided.snapshot, memory: learnOutcomes(decided.plan, new Map(), decided.snapshot) };
+  return { ...decided.snapshot, history: learnOutcomes(decided.plan, new Map(), decided.snapshot) };
 }
 
 test("a held downgrade notices a new live dependent that it has never read", () => {
@@ -37,8 +37,8 @@ test("a held downgrade notices a new live dependent that it has never read", () 
   const replan = checkedPlanner();
   const snapshot = learn(snapshotOf({ git, before: [before], live: live.slice(0, 1) }));
   replan(snapshot);
-  const { observations, readings } = snapshotOf({ git, live });
-  const plan = replan({ ...snapshot, observations, readings });
+  const { observations, rollouts } = snapshotOf({ git, live });
+  const plan = replan({ ...snapshot, observations, rollouts });
   expect(plan.objects[0]?.blockers.map(({ to }) => to.name)).toEqual(["none", "kb"]);
 });
 
@@ -61,13 +61,13 @@ test("a restart is stamped with the active revision, though commits left its wor
     observedGeneration: 1,
     conditions: [{ type: "Available", status: "True" }],
   });
-  const look = learn(
+  const baseSnapshot = learn(
     withSecret(snapshotOf({ git: [web], before: [web], live: [live] }), "aaaa", OLD),
   );
   const replan = checkedPlanner();
-  expect(replan(look).active).toEqual([]);
+  expect(replan(baseSnapshot).active).toEqual([]);
   for (const revision of [NEW, "3".repeat(40)]) {
-    expect(replan(withSecret(look, "bbbb", revision)).objects[0]?.step).toMatchObject({
+    expect(replan(withSecret(baseSnapshot, "bbbb", revision)).objects[0]?.step).toMatchObject({
       why: "restart",
       revision,
     });
@@ -82,7 +82,7 @@ test("a fight whose next revert is not due stays current as time passes", () => 
   const written = new Map([[objectKey(settings.id), { kind: "written" } as const]]);
   const snapshot = learn({
     ...first.snapshot,
-    memory: learnOutcomes(first.plan, written, first.snapshot),
+    history: learnOutcomes(first.plan, written, first.snapshot),
   });
   const replan = checkedPlanner();
   replan(snapshot);

@@ -83,7 +83,7 @@ test("the preview of a suspended stack lists no requests", () => {
 test("the removal of a revert request is listed after the revert", () => {
   const { ref, live = {} } = writeStep(ID, { why: "revert" });
   const asked = { ref, live };
-  const asking = planOf(objectPlan(ID, { action: "revert", step: change, answer: asked }));
+  const asking = planOf(objectPlan(ID, { action: "revert", step: change, acknowledge: asked }));
   const { status } = summarizePass(passRecord(asking));
   expect(status.objects[0]?.writes).toEqual(["apply", "answer"]);
 });

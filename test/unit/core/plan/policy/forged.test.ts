@@ -5,7 +5,7 @@ import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   hashOf,
-  memoryOf,
+  historyOf,
   NEW,
   OLD,
   snapshotOf,
@@ -38,7 +38,7 @@ describe("tampering with Lockstep's marks", () => {
         git: [a],
         before: [elsewhere],
         live: [atOther],
-        memory: memoryOf({ "ConfigMap/shop/a": applied }),
+        history: historyOf({ "ConfigMap/shop/a": applied }),
       },
       asked: dryRun,
       lines: ["revert ConfigMap/shop/a [Ready]"],
@@ -61,7 +61,7 @@ describe("tampering with Lockstep's marks", () => {
           ),
         ],
         seen: { "ConfigMap/shop/none": { kind: "absent" } },
-        memory: memoryOf({ "ConfigMap/shop/a": { appliedRevision: OLD } }),
+        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: OLD } }),
       },
       asked: ["ask dry-run ConfigMap/shop/a"],
       lines: [
@@ -87,7 +87,7 @@ describe("tampering with Lockstep's marks", () => {
       snapshot: {
         git: [a],
         live: [reset],
-        memory: memoryOf({
+        history: historyOf({
           "ConfigMap/shop/a": { ...applied, verified: { desiredHash: hashOf(a), ownedDigest: "" } },
         }),
       },

@@ -48,7 +48,7 @@ describe("the mode of an object", () => {
   test("an invalid mode annotation is reported with the valid values", () => {
     const live = [appliedAt(settings("1"), NEW)];
     const { plan } = decide(snapshotOf({ git: [settings("1", "obsrve")], live }));
-    expect(plan.objects[0]?.refusal?.message).toBe(
+    expect(plan.objects[0]?.error?.message).toBe(
       'stack.yaml:1:1: ConfigMap/shop/a: metadata.annotations["lockstep.dev/mode"] is "obsrve"; did you mean observe?; ' +
         'expected one of enforce, observe, create-only, off; quote "off", because YAML reads it as false otherwise',
     );

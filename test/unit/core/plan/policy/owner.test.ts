@@ -5,7 +5,7 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
-  memoryOf,
+  historyOf,
   NEW,
   OLD,
   snapshotOf,
@@ -72,7 +72,7 @@ describe("which stack owns an object", () => {
         git: [takingOver],
         before: [takingOver],
         live: [ofOther],
-        memory: memoryOf({ "ConfigMap/shop/a": { appliedRevision: OLD } }),
+        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: OLD } }),
       },
       lines: [heldAgain("other")],
     },
@@ -82,7 +82,7 @@ describe("which stack owns an object", () => {
         git: [takingOver],
         before: [a],
         live: [ofOther],
-        memory: memoryOf({ "ConfigMap/shop/a": { appliedRevision: OLD } }),
+        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: OLD } }),
       },
       lines: ["apply ConfigMap/shop/a change [ApplyingChanges]"],
     },

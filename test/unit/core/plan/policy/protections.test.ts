@@ -132,7 +132,7 @@ test("the warning has the position of the mark", () => {
   const text = `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n  annotations:\n    ${OPTIONS}: Force=true\n`;
   const what = `"Force=true" in annotation ${OPTIONS} has no effect in Lockstep`;
   expect(parseFile({ path: "f.yaml", text })).toMatchObject({
-    value: { lints: [{ where: expect.stringMatching(/^f\.yaml:6:/), what }] },
+    value: { warnings: [{ where: expect.stringMatching(/^f\.yaml:6:/), what }] },
   });
 });
 
@@ -207,6 +207,6 @@ test.each([
     .objects;
   expect(object).toMatchObject({
     step: undefined,
-    refusal: { message: expect.stringContaining(says) },
+    error: { message: expect.stringContaining(says) },
   });
 });

@@ -7,7 +7,7 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { billing } from "../../../../support/plan/sibling-builder.ts";
 import {
   appliedAt,
-  memoryOf,
+  historyOf,
   NEW,
   NOW_MS,
   OLD,
@@ -32,7 +32,7 @@ function labelled(object: JsonObject, labels: JsonObject): JsonObject {
 
 const REFUSED = {
   desiredHash: "delete",
-  refusal: { code: "forbidden", message: "may not delete", retry: "after-change" },
+  error: { code: "forbidden", message: "may not delete", retry: "after-change" },
   attempts: 1,
   retryAtMs: NOW_MS + 1,
 } as const;
@@ -71,7 +71,7 @@ test.each<{
     snapshot: {
       git: [other],
       live: [kept, live],
-      siblings: [billing({ keys: new Set([objectKey(user.id)]), manifests: [user] })],
+      otherStacks: [billing({ keys: new Set([objectKey(user.id)]), manifests: [user] })],
     },
     lines: [
       "hold orphan ConfigMap/shop/settings: waits for ConfigMap/elsewhere/user, which depends on it in Git (annotation:lockstep.dev/after)",
@@ -196,7 +196,7 @@ describe("orphans that depend on each other", () => {
       snapshot: {
         git: [other],
         live: [kept, ...circle],
-        memory: memoryOf({ "ConfigMap/shop/b": { refused: REFUSED } }),
+        history: historyOf({ "ConfigMap/shop/b": { refused: REFUSED } }),
       },
       lines: [
         "hold orphan ConfigMap/shop/a: may not delete",

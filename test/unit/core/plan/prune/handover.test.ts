@@ -116,8 +116,8 @@ test.each([
     const claim = manifest("PersistentVolumeClaim/shop/data", { spec: `accessModes: [${mode}]` });
     const successor = workload("new", { app: "web" }, mount, "ReplicaSet");
     const snapshot = snapshotAfter([claim, successor], [workload("old", { app: "web" }, mount)]);
-    const readings = new Map(snapshot.readings);
-    const reading = readings.get(keyOf(successor.body));
+    const rollouts = new Map(snapshot.rollouts);
+    const reading = rollouts.get(keyOf(successor.body));
     const ownerReferences = [{ controller: true, uid: reading.object.metadata.uid }];
     const pod = {
       apiVersion: "v1",
@@ -125,7 +125,7 @@ test.each([
       metadata: { name: "new-1", labels: { app: "web" }, ownerReferences },
       status: { phase: "Pending", conditions: [{ type: "PodScheduled", status }] },
     };
-    readings.set(keyOf(successor.body), { ...reading, pods: [pod], source: "fresh" });
-    expect(actionsOf({ ...snapshot, readings })).toEqual([action]);
+    rollouts.set(keyOf(successor.body), { ...reading, pods: [pod], freshness: "fresh" });
+    expect(actionsOf({ ...snapshot, rollouts })).toEqual([action]);
   },
 );

@@ -5,8 +5,8 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { billing } from "../../../../support/plan/sibling-builder.ts";
 import {
   appliedAt,
+  historyOf,
   keyFrom,
-  memoryOf,
   NEW,
   NOW_MS,
   snapshotOf,
@@ -194,7 +194,7 @@ describe("what becomes of what Git no longer has", () => {
       snapshot: {
         git: [other],
         live: live(other, settings),
-        siblings: [billing({ keys: new Set([keyFrom("ConfigMap/shop/settings")]) })],
+        otherStacks: [billing({ keys: new Set([keyFrom("ConfigMap/shop/settings")]) })],
       },
       lines: ["keep orphan ConfigMap/shop/settings: it is moving to stack billing"],
     },
@@ -203,7 +203,7 @@ describe("what becomes of what Git no longer has", () => {
       snapshot: {
         git: [other],
         live: live(other, settings),
-        siblings: [billing({ keys: undefined })],
+        otherStacks: [billing({ keys: undefined })],
       },
       lines: [
         "hold orphan ConfigMap/shop/settings: it may be moving to stack billing, whose manifests are not loaded yet",
@@ -214,7 +214,7 @@ describe("what becomes of what Git no longer has", () => {
       snapshot: {
         git: [other],
         live: live(other, settings),
-        unlisted: { "Deployment.apps": "forbidden" },
+        listFailed: { "Deployment.apps": "forbidden" },
       },
       lines: [
         "hold orphan ConfigMap/shop/settings: Deployment.apps cannot be listed (forbidden), so the object's dependents are unknown",
@@ -232,11 +232,11 @@ describe("what becomes of what Git no longer has", () => {
       snapshot: {
         git: [other],
         live: live(other, settings),
-        memory: memoryOf({
+        history: historyOf({
           "ConfigMap/shop/settings": {
             refused: {
               desiredHash: "delete",
-              refusal: { code: "forbidden", message: "may not delete", retry: "after-change" },
+              error: { code: "forbidden", message: "may not delete", retry: "after-change" },
               attempts: 1,
               retryAtMs: NOW_MS + 1,
             },

@@ -23,7 +23,7 @@ const settingsLive = appliedAt(settings, NEW);
 /** The running stack `billing` with these live objects. */
 function seeing(...objects: readonly JsonObject[]): OtherStack {
   return billing({
-    readings: new Map(objects.map((each) => [keyOf(each), readingOf(each, "cache")])),
+    rollouts: new Map(objects.map((each) => [keyOf(each), readingOf(each, "cache")])),
   });
 }
 
@@ -116,7 +116,7 @@ describe("an orphan waits for objects that use it in another stack's last pass",
     const snapshot = {
       git: [other],
       live: [appliedAt(other, NEW), orphan],
-      siblings: [seeing(...sees)],
+      otherStacks: [seeing(...sees)],
     };
     const { plan, lines } = decide(snapshotOf(snapshot));
     const last = lines.at(-1) ?? "";
@@ -198,21 +198,23 @@ describe("orphans of two stacks that depend on each other", () => {
     },
   ])("$title", ({ own, theirs, knows, line }) => {
     const seen = theirs.map((each) => ofSet(appliedAt(each, NEW), "applyset-billing-v1"));
-    const sibling = { ...seeing(...seen), ...knows };
+    const otherStack = { ...seeing(...seen), ...knows };
     const snapshot = { git: [other], live: [appliedAt(other, NEW), appliedAt(own, NEW)] };
-    expect(decide(snapshotOf({ ...snapshot, siblings: [sibling] })).lines.at(-1)).toMatch(line);
+    expect(decide(snapshotOf({ ...snapshot, otherStacks: [otherStack] })).lines.at(-1)).toMatch(
+      line,
+    );
   });
 });
 
 test("other stacks' objects are not read for an orphan that is kept anyway", () => {
   const unseen: OtherStack = {
     ...billing(),
-    get readings(): never {
+    get rollouts(): never {
       throw new Error("somebody looked");
     },
   };
   const claim = appliedAt(manifest("PersistentVolumeClaim/shop/data"), NEW);
-  const snapshot = { git: [other], live: [appliedAt(other, NEW), claim], siblings: [unseen] };
+  const snapshot = { git: [other], live: [appliedAt(other, NEW), claim], otherStacks: [unseen] };
   expect(decide(snapshotOf(snapshot)).lines.at(-1)).toMatch(/^keep orphan PersistentVolumeClaim/);
   const free = { ...snapshot, live: [...snapshot.live, settingsLive] };
   expect(() => decide(snapshotOf(free))).toThrow("somebody looked");

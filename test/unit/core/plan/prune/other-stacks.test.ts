@@ -5,8 +5,8 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { billing } from "../../../../support/plan/sibling-builder.ts";
 import {
   appliedAt,
+  historyOf,
   keyFrom,
-  memoryOf,
   NEW,
   NOW_MS,
   snapshotOf,
@@ -26,13 +26,13 @@ const live = [appliedAt(other, NEW), settingsLive];
 function linesOf(snapshot: WrittenSnapshot, answers: QueryResults = {}): readonly string[] {
   const { asked, lines } = decide(snapshotOf(snapshot), answers);
   return [
-    ...asked.filter((line) => line.startsWith("ask siblings")),
+    ...asked.filter((line) => line.startsWith("ask other-stacks")),
     ...lines.filter((line) => line.includes("orphan ")),
   ];
 }
 
 const GONE = `delete orphan ${SETTINGS}: removed from Git`;
-const ASKED = `ask siblings ${SETTINGS}`;
+const ASKED = `ask other-stacks ${SETTINGS}`;
 const UNKNOWN = `hold orphan ${SETTINGS}: it may be moving to stack billing, whose manifests are not loaded yet`;
 
 describe("the repositories of other stacks are checked", () => {
@@ -44,31 +44,31 @@ describe("the repositories of other stacks are checked", () => {
   }>([
     {
       title: "before each delete",
-      snapshot: { live, siblings: [billing()] },
+      snapshot: { live, otherStacks: [billing()] },
       lines: [ASKED, GONE],
     },
     {
       title: "also if they were checked in an earlier pass",
-      snapshot: { live, siblings: [billing()], heard: { [SETTINGS]: NOW_MS - 1 } },
+      snapshot: { live, otherStacks: [billing()], stackChecks: { [SETTINGS]: NOW_MS - 1 } },
       lines: [ASKED, GONE],
     },
     {
       title: "an object found there is kept, without a further check",
-      snapshot: { live, siblings: [billing({ keys: undefined })] },
-      answers: { siblings: [billing({ keys: new Set([keyFrom(SETTINGS)]) })] },
+      snapshot: { live, otherStacks: [billing({ keys: undefined })] },
+      answers: { otherStacks: [billing({ keys: new Set([keyFrom(SETTINGS)]) })] },
       lines: [ASKED, `keep orphan ${SETTINGS}: it is moving to stack billing`],
     },
     {
       title: "a stack whose manifests are not loaded holds the prune",
-      snapshot: { live, siblings: [billing({ keys: undefined })] },
+      snapshot: { live, otherStacks: [billing({ keys: undefined })] },
       lines: [ASKED, UNKNOWN],
     },
     {
       title: "and is not checked again for a while",
       snapshot: {
         live,
-        siblings: [billing({ keys: undefined })],
-        heard: { [SETTINGS]: NOW_MS - 29_999 },
+        otherStacks: [billing({ keys: undefined })],
+        stackChecks: { [SETTINGS]: NOW_MS - 29_999 },
       },
       lines: [UNKNOWN],
     },
@@ -76,14 +76,14 @@ describe("the repositories of other stacks are checked", () => {
       title: "and is then checked again",
       snapshot: {
         live,
-        siblings: [billing({ keys: undefined })],
-        heard: { [SETTINGS]: NOW_MS - 30_000 },
+        otherStacks: [billing({ keys: undefined })],
+        stackChecks: { [SETTINGS]: NOW_MS - 30_000 },
       },
       lines: [ASKED, UNKNOWN],
     },
     {
       title: "never for a kept orphan",
-      snapshot: { live: [appliedAt(claim, NEW)], siblings: [billing({ keys: undefined })] },
+      snapshot: { live: [appliedAt(claim, NEW)], otherStacks: [billing({ keys: undefined })] },
       lines: [
         "keep orphan PersistentVolumeClaim/shop/data: a PersistentVolumeClaim is only pruned when prune.allowKinds lists PersistentVolumeClaim",
       ],
@@ -92,12 +92,12 @@ describe("the repositories of other stacks are checked", () => {
       title: "nor for an orphan that is held for another reason",
       snapshot: {
         live,
-        siblings: [billing({ keys: undefined })],
-        memory: memoryOf({
+        otherStacks: [billing({ keys: undefined })],
+        history: historyOf({
           [SETTINGS]: {
             refused: {
               desiredHash: "delete",
-              refusal: { code: "forbidden", message: "may not delete", retry: "after-change" },
+              error: { code: "forbidden", message: "may not delete", retry: "after-change" },
               attempts: 1,
               retryAtMs: NOW_MS + 1,
             },
@@ -108,7 +108,7 @@ describe("the repositories of other stacks are checked", () => {
     },
     {
       title: "a running stack that has not read the cluster yet holds the prune",
-      snapshot: { live, siblings: [billing({ readings: undefined })] },
+      snapshot: { live, otherStacks: [billing({ rollouts: undefined })] },
       lines: [
         ASKED,
         `hold orphan ${SETTINGS}: it may be used by stack billing, which has not read the cluster yet`,
@@ -122,8 +122,8 @@ describe("the repositories of other stacks are checked", () => {
     const snapshot = {
       git: [other],
       live,
-      siblings: [billing({ keys: undefined })],
-      heard: { [SETTINGS]: NOW_MS - 10_000 },
+      otherStacks: [billing({ keys: undefined })],
+      stackChecks: { [SETTINGS]: NOW_MS - 10_000 },
     };
     expect(decide(snapshotOf(snapshot)).plan.requeueAtMs).toBe(NOW_MS + 20_000);
   });
@@ -131,17 +131,17 @@ describe("the repositories of other stacks are checked", () => {
   test("once before the prune limit applies, so that moved objects do not count", () => {
     const moving = [...live, ...many.map((each) => appliedAt(each, NEW))];
     const keys = new Set(many.map(({ id }) => objectKey(id)));
-    const snapshot = { git: [other], live: moving, siblings: [billing({ keys: undefined })] };
-    const lines = linesOf(snapshot, { siblings: [billing({ keys })] });
+    const snapshot = { git: [other], live: moving, otherStacks: [billing({ keys: undefined })] };
+    const lines = linesOf(snapshot, { otherStacks: [billing({ keys })] });
     expect(lines.filter((line) => line.startsWith("keep orphan"))).toHaveLength(many.length);
     expect(lines).toContain(GONE);
   });
 
   test("not again while the prune waits for confirmation", () => {
     const all = many.map((each) => appliedAt(each, NEW));
-    const heard = Object.fromEntries(many.map(({ id }) => [objectKey(id), 0]));
-    const snapshot = { git: [other], live: [appliedAt(other, NEW), ...all], heard };
-    const lines = linesOf({ ...snapshot, siblings: [billing()] });
+    const stackChecks = Object.fromEntries(many.map(({ id }) => [objectKey(id), 0]));
+    const snapshot = { git: [other], live: [appliedAt(other, NEW), ...all], stackChecks };
+    const lines = linesOf({ ...snapshot, otherStacks: [billing()] });
     expect(lines).toHaveLength(many.length);
     expect(lines[0]).toContain("hold orphan ConfigMap/shop/m10: prune limit exceeded (11 objects");
   });

@@ -6,7 +6,7 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   hashOf,
-  memoryOf,
+  historyOf,
   NEW,
   NOW_MS,
   OLD,
@@ -49,7 +49,7 @@ test("an object that is restored from an earlier commit holds the orphans that i
   const after = manifest(web, { spec: "version: 9.2.0" });
   const refused = {
     desiredHash: hashOf(after),
-    refusal: { code: "invalid", message: "no", retry: "after-change" },
+    error: { code: "invalid", message: "no", retry: "after-change" },
     attempts: 1,
     retryAtMs: NOW_MS + 1,
   } as const;
@@ -58,7 +58,7 @@ test("an object that is restored from an earlier commit holds the orphans that i
     before: [before, settings],
     live: [appliedAt(settings, OLD)],
     absent: [web],
-    memory: memoryOf({ [web]: { appliedRevision: OLD, refused } }),
+    history: historyOf({ [web]: { appliedRevision: OLD, refused } }),
   });
   expect(decide(snapshot).lines).toEqual([
     `apply ${web} create: refused invalid + missing reverted [Stalled]`,

@@ -67,16 +67,16 @@ function snapshotOn(
   >,
 ): readonly Told[] {
   const { live, rules, ...more } = start;
-  let memory: ReadonlyMap<ObjectKey, ObjectHistory> = new Map();
+  let history: ReadonlyMap<ObjectKey, ObjectHistory> = new Map();
   return contents.map((content, index) => {
     const nowMs = NOW_MS + index * 60_000;
-    const snapshot = snapshotOf({ git: [WEB], live: [live], rules, memory, nowMs });
+    const snapshot = snapshotOf({ git: [WEB], live: [live], rules, history, nowMs });
     const seen = sources(content);
     const { plan } = decide(
       { ...snapshot, ...more, sources: seen },
       { live: [...seen.followed.values()] },
     );
-    memory = new Map(
+    history = new Map(
       plan.objects.map(({ ref, nextHistory: learned }) => [
         keyFrom(`Deployment.apps/shop/${ref.id.name}`),
         learned,

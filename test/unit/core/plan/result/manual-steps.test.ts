@@ -56,8 +56,8 @@ test.each([
     status: STATUSES[state] ?? {},
   }));
   const snapshot = snapshotOf({ git: [git], before: [git], live: [live] });
-  const readings = new Map([[keyOf(live), { ...readingOf(live, "fresh"), pods }]]);
-  const [plan] = decide({ ...snapshot, readings }).plan.objects;
+  const rollouts = new Map([[keyOf(live), { ...readingOf(live, "fresh"), pods }]]);
+  const [plan] = decide({ ...snapshot, rollouts }).plan.objects;
   const message = plan?.cause?.message ?? plan?.conditions[0]?.message ?? "";
   expect([plan?.phase, /kubectl delete pod (\S+) -n shop$/.exec(message)?.[1]]).toEqual([
     phase,

@@ -18,7 +18,7 @@ test("credentials in messages from controllers and the API server are masked", (
     cause: { pod: "a-1", reason: "Error", message: SAID },
   });
   const refusal = { code: "invalid", message: SAID, retry: "after-change" } as const;
-  const results = resultsOf({ [ID]: { kind: "refused", refusal } });
+  const results = resultsOf({ [ID]: { kind: "refused", error: refusal } });
   const { status } = summarizePass(passRecord(planOf(plan), { results }));
   const text = JSON.stringify(status);
   expect(text).not.toContain("hunter2");

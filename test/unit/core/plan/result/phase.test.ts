@@ -8,8 +8,8 @@ import { contextOf } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { blockerOf, writeStep } from "../../../../support/plan/plan-builder.ts";
 import {
+  historyOf,
   keyOf,
-  memoryOf,
   NEW,
   NOW_MS,
   snapshotOf,
@@ -55,7 +55,7 @@ const silent = readingOf(liveObject("Boat.sea.example/shop/x"));
 interface Seen {
   readonly rollout: RolloutStatus;
   readonly decision?: Partial<Decision>;
-  readonly memory?: Partial<ObjectHistory>;
+  readonly history?: Partial<ObjectHistory>;
   readonly isPending?: boolean;
   readonly isUnread?: boolean;
 }
@@ -68,10 +68,10 @@ function phaseOf(seen: Seen): PhaseDecision {
   const snapshot = snapshotOf({
     git: [manifest(key)],
     live: [object],
-    memory: memoryOf({ [key]: { appliedRevision, ...seen.memory } }),
+    history: historyOf({ [key]: { appliedRevision, ...seen.history } }),
   });
-  const readings = new Map(seen.isUnread === true ? [] : [[key, seen.rollout] as const]);
-  const context = contextOf({ ...snapshot, readings });
+  const rollouts = new Map(seen.isUnread === true ? [] : [[key, seen.rollout] as const]);
+  const context = contextOf({ ...snapshot, rollouts });
   const item = context.states.get(key);
   if (item === undefined) throw new Error(`no case of ${key}`);
   return choosePhase(item, { ...NOTHING_DECIDED, ...seen.decision }, context);
@@ -103,12 +103,12 @@ describe("the phase that follows from the decision", () => {
     },
     {
       title: "its write was rejected permanently",
-      seen: { rollout: healthy, decision: { refusal } },
+      seen: { rollout: healthy, decision: { error: refusal } },
       phase: "Stalled invalid",
     },
     {
       title: "its write was rejected temporarily",
-      seen: { rollout: healthy, decision: { refusal: { ...refusal, retry: "after-wait" } } },
+      seen: { rollout: healthy, decision: { error: { ...refusal, retry: "after-wait" } } },
       phase: "Pending invalid",
     },
     {
@@ -152,17 +152,17 @@ describe("the phase that follows from the rollout", () => {
     },
     {
       title: "no progress, a second before the deadline",
-      seen: { rollout: rolling, memory: since(rolling, 599) },
+      seen: { rollout: rolling, history: since(rolling, 599) },
       phase: "ApplyingChanges, look again in 1 s",
     },
     {
       title: "no progress at the deadline",
-      seen: { rollout: rolling, memory: since(rolling, 600) },
+      seen: { rollout: rolling, history: since(rolling, 600) },
       phase: "Stalled ProgressDeadlineExceeded",
     },
     {
       title: "progress restarts the deadline",
-      seen: { rollout: rolling, memory: since(stuck, 600) },
+      seen: { rollout: rolling, history: since(stuck, 600) },
       phase: "ApplyingChanges, look again in 600 s",
     },
     {
@@ -182,12 +182,12 @@ describe("the phase that follows from the rollout", () => {
     },
     {
       title: "a kind that never writes status, within the grace period",
-      seen: { rollout: silent, memory: since(silent, 59) },
+      seen: { rollout: silent, history: since(silent, 59) },
       phase: "ApplyingChanges, look again in 1 s",
     },
     {
       title: "a kind that never writes status, after it",
-      seen: { rollout: silent, memory: since(silent, 60) },
+      seen: { rollout: silent, history: since(silent, 60) },
       phase: "Ready, HealthUnknown",
     },
   ])("$title: $phase", ({ seen, phase }) => {
@@ -195,9 +195,9 @@ describe("the phase that follows from the rollout", () => {
   });
 
   test("the time of the last progress is kept until the rollout completes", () => {
-    const memory = since(rolling, 100);
-    expect(phaseOf({ rollout: rolling, memory }).progress).toEqual(memory.progress);
-    expect(phaseOf({ rollout: healthy, memory }).progress).toBeUndefined();
+    const history = since(rolling, 100);
+    expect(phaseOf({ rollout: rolling, history }).progress).toEqual(history.progress);
+    expect(phaseOf({ rollout: healthy, history }).progress).toBeUndefined();
   });
 
   test("a failure that an operator reports counts after ten seconds", () => {
@@ -206,7 +206,7 @@ describe("the phase that follows from the rollout", () => {
     expect(brief(first)).toBe("ApplyingChanges, Waiting, look again in 10 s");
     function after(durationMs: number): string {
       const progress = { fingerprint: "", sinceMs: 0, failsAtMs: NOW_MS + 10_000 - durationMs };
-      return phaseOf({ rollout: reading, memory: { progress } }).phase;
+      return phaseOf({ rollout: reading, history: { progress } }).phase;
     }
     expect([after(9_999), after(10_000)]).toEqual(["ApplyingChanges", "Stalled"]);
   });

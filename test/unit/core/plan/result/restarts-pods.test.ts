@@ -17,7 +17,7 @@ const NEWER = deployment("web", { pod: { containers: [{ name: "web", image: "web
 const SCALED = deployment("web", { spec: { replicas: 3 } });
 const REFUSED: DryRunResult = {
   kind: "refused",
-  refusal: { code: "invalid", message: "", retry: "after-change" },
+  error: { code: "invalid", message: "", retry: "after-change" },
 };
 
 test.each([

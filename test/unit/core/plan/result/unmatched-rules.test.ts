@@ -28,7 +28,7 @@ const NO_RULE: IgnoreRule = {
 };
 
 function lints(written: Partial<WrittenSnapshot>): readonly string[] {
-  const { lints: told } = planPass(snapshotOf({ git: [WEB], live: [DEFAULTED], ...written }));
+  const { warnings: told } = planPass(snapshotOf({ git: [WEB], live: [DEFAULTED], ...written }));
   return told
     .map(({ where, what }) => `${where}: ${what}`)
     .filter((text) => text.includes("no effect"));

@@ -12,7 +12,7 @@ import { snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 function read(name: string): Query {
   return {
-    ask: "object",
+    type: "object",
     ref: { id: { group: "", kind: "ConfigMap", namespace: "shop", name }, apiVersion: "v1" },
   };
 }

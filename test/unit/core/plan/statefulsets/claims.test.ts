@@ -48,9 +48,9 @@ function planOf(
 ): ObjectPlan | undefined {
   const live = appliedAt(before);
   const snapshot = snapshotOf({ git: [after], before: [before], live: [live] });
-  const readings = new Map([[keyOf(live), { ...readingOf(live, "fresh"), related }]]);
+  const rollouts = new Map([[keyOf(live), { ...readingOf(live, "fresh"), related }]]);
   const refuse = { [`ask preflight ${DB}`]: "immutable" };
-  return decide({ ...snapshot, readings }, { refuse }).plan.objects[0];
+  return decide({ ...snapshot, rollouts }, { refuse }).plan.objects[0];
 }
 
 const [SMALL, LARGE] = [claimSpec("1Gi"), claimSpec("2Gi")];
@@ -83,13 +83,13 @@ describe("a change of a StatefulSet's claim templates", () => {
     const [, before, after, classes, advice] = row;
     const plan = planOf(set(before), set(after), [...claims(before), ...classes]);
     expect([plan?.phase, plan?.step]).toEqual(["Stalled", undefined]);
-    expect(plan?.refusal?.message).toContain("claims data-db-0, data-db-1 have");
-    expect(plan?.refusal?.message).toContain(advice);
-    expect(plan?.refusal?.message.includes("kubectl patch")).toBe(advice === GROW);
+    expect(plan?.error?.message).toContain("claims data-db-0, data-db-1 have");
+    expect(plan?.error?.message).toContain(advice);
+    expect(plan?.error?.message.includes("kubectl patch")).toBe(advice === GROW);
   });
 
   test("without the right to list claims, it gives both commands", () => {
-    const message = planOf(set(SMALL), set(LARGE), undefined)?.refusal?.message;
+    const message = planOf(set(SMALL), set(LARGE), undefined)?.error?.message;
     expect(message).toContain(GROW);
     expect(message).toContain("kubectl delete statefulset db -n shop --cascade=orphan");
   });

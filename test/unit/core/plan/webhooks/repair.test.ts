@@ -9,7 +9,7 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   hashOf,
-  memoryOf,
+  historyOf,
   NOW_MS,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -73,15 +73,15 @@ function planOf({ before, after, rejected, attempts = 1, isStarting = false }: S
   const refusal = { code: "webhook-failed", message, retry: "after-wait" } as const;
   const refused = rejected && {
     desiredHash: hashOf(rejected),
-    refusal,
+    error: refusal,
     attempts,
     retryAtMs: NOW_MS + 1,
   };
-  const memory = memoryOf({
+  const history = historyOf({
     [rejected?.id.kind === "ConfigMap" ? SETTINGS : BACKEND]: { refused },
   });
   const git = [service, backend("2"), ...after];
-  return decide(snapshotOf({ git, before: old, live, memory })).plan;
+  return decide(snapshotOf({ git, before: old, live, history })).plan;
 }
 
 function isApplied({ objects }: Plan): boolean {
@@ -204,7 +204,7 @@ test.each([
       git: [service],
       before: [service, dead],
       live: [service, dead].map((each) => appliedAt(each)),
-      unlisted: { [kind]: "unavailable" },
+      listFailed: { [kind]: "unavailable" },
       rules: { prune: { isEnabled: true, objectsMax: 10, percentMax: 20, unprotected } },
     });
     return decide(snapshot).plan.orphans[0]?.reason;

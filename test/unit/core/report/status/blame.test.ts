@@ -16,21 +16,24 @@ function gitOf(
   desired: JsonObject | undefined,
   released: readonly UnmanagedPath[] = [],
 ): Parameters<typeof describeBlame>[0]["git"] {
-  return desired === undefined ? undefined : { desired, revision: "c0ffee", released };
+  return desired === undefined ? undefined : { desired, revision: "c0ffee", unmanaged: released };
 }
 
 /** `path = value (Git: desired): manager standing: why`, one line for each owner. */
 function lines(
   live: JsonObject,
-  intent: JsonObject | undefined,
-  { id = ID, released = [] }: { id?: typeof ID; released?: readonly UnmanagedPath[] } = {},
+  desiredObject: JsonObject | undefined,
+  {
+    id = ID,
+    unmanaged: released = [],
+  }: { id?: typeof ID; unmanaged?: readonly UnmanagedPath[] } = {},
 ): readonly string[] {
   const rules = rulesOf({ allow: [allowing("op", ["/data/tuned"])] });
   const blame = describeBlame({
     id,
     live,
     manifest: undefined,
-    git: gitOf(intent, released),
+    git: gitOf(desiredObject, released),
     rules,
   });
   return blame.fields.flatMap(({ where, value, desired, owners }) =>
@@ -78,9 +81,9 @@ test("an unmanaged path names its rule or controller, for every owner", () => {
     by: "ignore",
     holder: "ignore /data/b",
   } as const;
-  const scaler = { kind: "place", path: "/data/a", by: "controller", holder: "HPA/x" } as const;
+  const scaler = { kind: "path", path: "/data/a", by: "controller", holder: "HPA/x" } as const;
   const desired = { data: { a: "1", b: "1" } };
-  const told = lines(live, desired, { released: [rule, scaler] });
+  const told = lines(live, desired, { unmanaged: [rule, scaler] });
   expect(told.slice(0, 3)).toEqual([
     `data.a = "1": lockstep released: released: HPA/x sets it; the next sync gives up ownership`,
     `data.a = "1": peer released: released: HPA/x sets it`,

@@ -17,7 +17,7 @@ import { OLD } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const refusal = { code: "invalid", message: "no", retry: "after-change" } as const;
-const refused: StepResult = { kind: "refused", refusal };
+const refused: StepResult = { kind: "refused", error: refusal };
 const held = objectPlan(ID, {
   phase: "DelayingChanges",
   action: "hold",
@@ -100,7 +100,7 @@ describe("the status of one object", () => {
     },
     {
       title: "a rejected dry run",
-      plan: objectPlan(ID, { action: "hold", phase: "Stalled", refusal }),
+      plan: objectPlan(ID, { action: "hold", phase: "Stalled", error: refusal }),
       status: "hold Stalled, refusal invalid: out of sync",
     },
     {

@@ -8,8 +8,8 @@ import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
+  historyOf,
   keyFrom,
-  memoryOf,
   NEW,
   snapshotOf,
   type WrittenSnapshot,
@@ -40,7 +40,7 @@ function fought(written: Partial<WrittenSnapshot>): ReturnType<typeof snapshotOf
   return snapshotOf({
     git: [a],
     live: [taken],
-    memory: memoryOf({ [ID]: { fights, appliedRevision: NEW } }),
+    history: historyOf({ [ID]: { fights, appliedRevision: NEW } }),
     nowMs: 2 * MINUTE_MS - 1_000,
     ...written,
   });
@@ -107,7 +107,7 @@ test("an orphan's fights are kept while it is held, its delete fails or it is te
   const refusal = { code: "forbidden", message: "no", retry: "after-change" } as const;
   const kept = [
     new Map(),
-    new Map([[key, { kind: "refused", refusal } as const]]),
+    new Map([[key, { kind: "refused", error: refusal } as const]]),
     new Map([[key, { kind: "deleted" } as const]]),
   ].map((outcomes) => learnOutcomes(plan, outcomes, snapshot).get(key)?.fights);
   expect(kept).toEqual([fights, fights, fights]);

@@ -79,7 +79,7 @@ describe("evaluateGate", () => {
     [
       "refused",
       "exists",
-      { ...config, refusal: "denied by policy" },
+      { ...config, error: "denied by policy" },
       "Refused, wants applied, has denied by policy",
     ],
     [
@@ -208,7 +208,7 @@ describe("a target outside the cluster", () => {
       "no response",
       "ready",
       secret,
-      { kind: "unreachable", fault: "unauthorized" },
+      { kind: "unreachable", error: "unauthorized" },
       "ExternalUnreachable, wants reachable, has it rejected the credentials in its Secret (401)",
     ],
     [

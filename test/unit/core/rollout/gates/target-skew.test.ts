@@ -91,25 +91,25 @@ describe("upgrade rule: a dependent is upgraded only after its target", () => {
     [
       "a rejected target",
       endpoint(KB, BUMPED),
-      endpoint(ES, BUMPED, { refusal: "denied" }),
+      endpoint(ES, BUMPED, { error: "denied" }),
       "Refused, wants applied, has denied",
     ],
     [
       "a rollback while the target's upgrade is rejected",
       endpoint(KB, { spec: "9.1.0", git: "9.0.0" }),
-      endpoint(ES, { spec: "9.1.0", git: "9.2.0" }, { refusal: "denied" }),
+      endpoint(ES, { spec: "9.1.0", git: "9.2.0" }, { error: "denied" }),
       "open",
     ],
     [
       "a rollback while the target's downgrade is rejected",
       endpoint(KB, { spec: "9.1.0", git: "9.0.0" }),
-      endpoint(ES, { spec: "9.1.0", git: "9.0.0" }, { refusal: "denied" }),
+      endpoint(ES, { spec: "9.1.0", git: "9.0.0" }, { error: "denied" }),
       "Refused, wants applied, has denied",
     ],
     [
       "a rollback while the target's manifest is invalid",
       endpoint(KB, { spec: "9.1.0", git: "9.0.0" }),
-      endpoint(ES, { spec: "9.1.0", git: "9.2.0" }, { refusal: "denied", isRejectedInGit: true }),
+      endpoint(ES, { spec: "9.1.0", git: "9.2.0" }, { error: "denied", isRejectedInGit: true }),
       "Refused, wants applied, has denied",
     ],
     [

@@ -212,7 +212,7 @@ describe("lockstep.dev/after combined with other edges", () => {
       manifest("Namespace/n"),
     ]);
     expect(graph.edges).toEqual([]);
-    expect(graph.lints).toEqual([
+    expect(graph.warnings).toEqual([
       {
         where: "stack.yaml:1:1",
         what: "ConfigMap/n/a: lockstep.dev/after disables a dependency on ConfigMap/n/b, but there is no such dependency",

@@ -51,7 +51,7 @@ describe("an ordering annotation without effect gives a warning", () => {
       "",
     ],
   ])("%s", (_, manifests, want) => {
-    const { lints, refused } = graphOf(manifests);
+    const { warnings: lints, refused } = graphOf(manifests);
     expect([lints.map(({ what }) => what).join(), refused.size]).toEqual([want, 0]);
   });
 });

@@ -16,7 +16,7 @@ function scopeOf({ kind }: { readonly kind: string }): ReturnType<ScopeOf> {
 
 /** `Deployment.apps/shop/db [rolled-out]` for an item, `! …` for an error. */
 function brief(object: string, value: string): string {
-  const { items, faults: errors } = parseAfter({ object: idFrom(object), value, scopeOf });
+  const { items, errors } = parseAfter({ object: idFrom(object), value, scopeOf });
   return [
     ...items.map(({ target, gate }) => {
       return `${objectKey(target)} [${gate.kind === "none" ? "none" : gateText(gate)}]`;

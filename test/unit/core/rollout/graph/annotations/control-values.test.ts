@@ -64,7 +64,7 @@ describe("suggestions for an invalid item of lockstep.dev/after", () => {
   });
 
   test("a misspelt kind is only a warning, because the cluster may have that kind", () => {
-    const { lints, refused } = graphOf([
+    const { warnings: lints, refused } = graphOf([
       db,
       manifest("ConfigMap/n/a", { after: "Deploymnt.apps/db" }),
     ]);
@@ -79,7 +79,7 @@ describe("suggestions for an invalid item of lockstep.dev/after", () => {
   test.each(["StatefulSet.apps/db", "Deployment.apps/other", "ConfigMap/db"])(
     "%s gives no warning, because it may be in the cluster",
     (after) => {
-      const { lints, refused } = graphOf([db, manifest("ConfigMap/n/a", { after })]);
+      const { warnings: lints, refused } = graphOf([db, manifest("ConfigMap/n/a", { after })]);
       expect([lints, refused.size]).toEqual([[], 0]);
     },
   );

@@ -130,7 +130,7 @@ describe("argocd.argoproj.io/sync-wave", () => {
   });
 
   test("a wave without effect is a warning", () => {
-    expect(graphOf([wave("a", "3")]).lints).toEqual([
+    expect(graphOf([wave("a", "3")]).warnings).toEqual([
       {
         where: "stack.yaml:1:1",
         what: `ConfigMap/n/a: ${WAVE} has no effect: all objects are in one wave`,
@@ -180,7 +180,7 @@ describe("kapp.k14s.io/change-group and change-rule", () => {
     expect(graph.edges.map(briefEdge)).toEqual([
       `ConfigMap/n/a → ConfigMap/n/db [rolled-out] annotation:${RULE}.x`,
     ]);
-    expect(graph.lints.map(({ what }) => what)).toEqual([
+    expect(graph.warnings.map(({ what }) => what)).toEqual([
       `ConfigMap/n/a: ${RULE}.y refers to the group none, which contains no other object`,
     ]);
   });
