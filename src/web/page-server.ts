@@ -48,13 +48,13 @@ export async function startPageServer(
   listen: Listen,
   options: PageOptions,
 ): Promise<RunningServer> {
-  const { view, now, timing: pace = {} } = options;
+  const { view, now, timing = {} } = options;
   const series = openFrameSeries(() => view.read(), now());
   const hub = new EventHub({
     series,
     watch: (onChange) => view.watch(onChange),
     now,
-    timing: pace,
+    timing,
   });
   try {
     const server = await startServer({

@@ -157,8 +157,9 @@ class Store implements ObjectStore {
   *#snapshot(): Generator<Buffer> {
     yield stateHeader({ revision: this.#revision, objects: this.#objects });
     for (const { table } of this.#collections.values()) {
-      for (const { place: location, object } of table.entries(""))
+      for (const { place: location, object } of table.entries("")) {
         yield stateObject(location, object);
+      }
     }
   }
 

@@ -143,8 +143,9 @@ async function readVersionResponse(
   response: HttpResponse,
   endpoint: EndpointEntry,
 ): Promise<ExternalResult> {
-  if (response.status !== 200)
+  if (response.status !== 200) {
     return { kind: "unreachable", error: errorForStatus(response.status) };
+  }
   const body = await response.read(RESPONSE_BYTES_MAX);
   if (body === undefined) return { kind: "unreachable", error: "too-large" };
   const json = parseJson(body.toString("utf8"));

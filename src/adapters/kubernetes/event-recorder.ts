@@ -55,8 +55,9 @@ export class EventRecorder {
     const body = this.#eventBody(event, { name, namespace });
     const eventPath = `${path}/${encodeURIComponent(name)}`;
     const response = await this.#client.send({ method: "POST", path: this.#query(path), body });
-    if (response.status === 409 && event.isSeries === true)
+    if (response.status === 409 && event.isSeries === true) {
       return this.#resumeSeries(event, eventPath);
+    }
     throwOnError(response, event);
     return { path: eventPath, count: 1 };
   }

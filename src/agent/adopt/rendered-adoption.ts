@@ -63,8 +63,9 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
   request: RenderedAdoptionRequest<D>,
 ): Promise<RenderedAdoption<D>> {
   const { setup, source, revision, drifts } = request;
-  if (drifts.length === 0)
+  if (drifts.length === 0) {
     return { files: new Map(), edited: [], refused: [], hadTransientError: false };
+  }
   const options = {
     ...describeCheckOut(setup, { ...setup.ports, source, cache: openSourceCache() }),
     ...request.inputs,

@@ -71,9 +71,10 @@ export async function acknowledgeRevertRequests(
   writes: ReadonlyMap<ObjectKey, Outcome>,
   options: StepOptions,
 ): Promise<ReadonlyMap<ObjectKey, Outcome>> {
-  const steps = objects.flatMap(({ acknowledge: answer, ref, step }) => {
+  const steps = objects.flatMap(({ acknowledge, ref, step }) => {
     const live =
-      answer && (step === undefined ? answer.live : writes.get(objectKey(ref.id))?.object);
+      acknowledge &&
+      (step === undefined ? acknowledge.live : writes.get(objectKey(ref.id))?.object);
     return live === undefined ? [] : [{ ref, live }];
   });
   return new Map(

@@ -123,8 +123,9 @@ export class MemberKinds {
         state?.kind === "unreadable" && state.code === "forbidden" && !this.#inGit.includes(kind);
       if (reason !== undefined) (isForbidden ? listForbidden : listFailed).set(kind, reason);
     }
-    for (const kind of this.#removed)
+    for (const kind of this.#removed) {
       if (listFailed.get(kind) === NOT_SERVED) listFailed.delete(kind);
+    }
     return { listFailed, listForbidden };
   }
 

@@ -73,8 +73,9 @@ export class ReferencedObjects {
     );
     this.#named = new Map([...requested].slice(0, NAMED_WATCHES_MAX));
     this.#unwatchedCount = requested.size - this.#named.size;
-    if (this.#unwatchedCount > 0)
+    if (this.#unwatchedCount > 0) {
       ports.log.warn(explainWatchLimit(this.#unwatchedCount), { stack: config.name });
+    }
   }
 
   /** Reads one object from the watches. `written` is our own write that they may not show yet. @returns whether it changed. */

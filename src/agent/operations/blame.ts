@@ -56,8 +56,9 @@ export async function blameObject(stack: Reconciler, requested: ObjectId): Promi
   const id = objectKey(ref.id);
   const observation = await stack.setup.ports.cluster.read(ref);
   if (observation.kind === "present") return blameLive(stack, ref.id, observation.object, manifest);
-  if (observation.kind === "unreadable")
+  if (observation.kind === "unreadable") {
     return { kind: "unreadable", id, reason: observation.reason };
+  }
   return manifest === undefined
     ? unknownResult(stack)
     : { kind: "missing", id, stack: stack.setup.config.name };

@@ -68,8 +68,9 @@ export class PreviewPublisher {
     if (
       this.#lastStackState === `${state} true` ||
       this.#lastStackState === `${state} ${hasFinished}`
-    )
+    ) {
       return;
+    }
     this.#lastStackState = `${state} ${hasFinished}`;
     this.refresh();
   }

@@ -363,8 +363,9 @@ export class Reconciler {
 
     const recorded = (await state.read()).content.revision;
     const mayWrite = isLeader();
-    if (mayWrite && !(await source.checkHistory(recorded)))
+    if (mayWrite && !(await source.checkHistory(recorded))) {
       return this.#passWithoutRevision(isLeader);
+    }
     const executed = await executor.execute(
       planned.plan,
       planned.index.scope,
@@ -406,9 +407,7 @@ export class Reconciler {
       }
     } else if (
       steps.some(({ kind }) => kind === "refused") ||
-      plan.active.some(
-        ({ cause, error: refusal, pending }) => (cause ?? refusal ?? pending) !== undefined,
-      )
+      plan.active.some(({ cause, error, pending }) => (cause ?? error ?? pending) !== undefined)
     ) {
       this.#registry.collectSecrets();
     }

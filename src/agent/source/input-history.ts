@@ -138,8 +138,9 @@ export class InputHistory {
     const body = { apiVersion: "v1", kind: "Secret", metadata, type: "Opaque", data };
     try {
       if (this.#secret === undefined) await cluster.create({ ref, body });
-      else
+      else {
         await cluster.apply({ ref, body: withPreconditions(body, this.#secret), isDryRun: false });
+      }
     } catch (error) {
       if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;
       await createAgentNamespace(cluster, ref.id.namespace);

@@ -60,8 +60,9 @@ export async function showBlame(
     case "unknown":
       // If Git cannot be read, report that rather than "not found".
       if (result.error !== undefined) return showApiError(command, result.error, context);
-      if (result.problems.length > 0)
+      if (result.problems.length > 0) {
         return showValidationErrors(command, result.problems, context);
+      }
       return reject("not found in the cluster or in Git", `${managed}, as shown by lockstep graph`);
     case undefined:
       return EXIT_CODES.problem;

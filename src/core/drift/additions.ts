@@ -143,8 +143,9 @@ function isSameSet(part: FieldSet, whole: FieldSet): boolean {
 function isAddition(search: AdditionSearch, node: FieldNode, path: FieldPath): boolean {
   const { scene: analysis, entry, kept } = search;
   if (setsPath(analysis.git ?? {}, path) || isOwnedByAllowed(kept, path, node)) return false;
-  if (isExemptPath(analysis, formatPath(path)) || isAllowedOwner(analysis, entry, path))
+  if (isExemptPath(analysis, formatPath(path)) || isAllowedOwner(analysis, entry, path)) {
     return false;
+  }
   const live = resolvePath(analysis.input.live, path);
   return live.kind === "found" && !isDefault(analysis, path, node, live.value);
 }

@@ -40,10 +40,10 @@ export class EventHub {
   /** How long the last frame took, in milliseconds. */
   #costMs = 0;
 
-  constructor({ series, watch, now, timing: pace }: HubOptions) {
+  constructor({ series, watch, now, timing }: HubOptions) {
     this.#series = series;
     this.#now = now;
-    this.#timing = { ...TIMING, ...pace };
+    this.#timing = { ...TIMING, ...timing };
     this.#stopWatching = watch(() => {
       this.#isStale = true;
       if (this.#readers.size > 0) this.#refreshSoon();

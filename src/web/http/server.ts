@@ -25,24 +25,21 @@ export interface ServerOptions extends Pick<ListenerOptions, "listen" | "key"> {
 }
 
 /** Listens for GET and HEAD requests. Throws `ListenError`. */
-export async function startServer({
-  handle: answer,
-  ...at
-}: ServerOptions): Promise<RunningServer> {
+export async function startServer({ handle, ...at }: ServerOptions): Promise<RunningServer> {
   return startListener({
     ...at,
-    respond: async (request, response) => respond(request, response, answer),
+    respond: async (request, response) => respond(request, response, handle),
   });
 }
 
 async function respond(
   request: IncomingMessage,
   response: ServerResponse,
-  answer: ServerOptions["handle"],
+  handle: ServerOptions["handle"],
 ): Promise<void> {
   const isRead = request.method === "GET" || request.method === "HEAD";
   const result = isRead
-    ? await answer(readRequest(request))
+    ? await handle(readRequest(request))
     : {
         ...textResponse(405, "Method not allowed. Use GET or HEAD."),
         // The body of a refused request is not read.
@@ -64,9 +61,9 @@ function readRequest({ url = "/", headers }: IncomingMessage): Request {
   };
 }
 
-function sendResponse(response: ServerResponse, answer: HttpResponse, isHead: boolean): void {
-  writeHead(response, answer);
-  response.end(isHead ? undefined : answer.body);
+function sendResponse(response: ServerResponse, handle: HttpResponse, isHead: boolean): void {
+  writeHead(response, handle);
+  response.end(isHead ? undefined : handle.body);
 }
 
 function sendStream(response: ServerResponse, streaming: StreamingResponse, isHead: boolean): void {

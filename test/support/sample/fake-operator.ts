@@ -33,8 +33,9 @@ export async function runFakeOperator(
       const object = stage.history.latest(part.name);
       if (object === undefined || !hasHiddenPods(object)) continue;
       const status = nextStatus(part, object, rollouts);
-      if (status !== undefined)
+      if (status !== undefined) {
         await writeStatus(client, { part, namespace: stage.namespace, status });
+      }
     }
     await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
   }

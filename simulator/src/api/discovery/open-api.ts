@@ -202,8 +202,9 @@ function groupReply(path: string, request: ApiRequest, openApi: OpenApi): Reply 
   const document = openApi.ofGroup(path);
   if (document === undefined) return emptyReply(404);
   const requestedHash = request.query.get("hash");
-  if (requestedHash === null || requestedHash === document.hash)
+  if (requestedHash === null || requestedHash === document.hash) {
     return documentReply(document, request);
+  }
   const location = `/openapi/v3/${path}?hash=${document.hash}`;
   return { ...emptyReply(301, { location }), contentType: "application/json" };
 }

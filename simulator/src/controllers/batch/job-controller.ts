@@ -64,8 +64,9 @@ export function jobController(pace: Pace): Controller {
     concerns: (change) => selfOrController(change, { collection: JOBS, kind: "Job" }),
     decide: (location, view) => {
       const job = view.get(location);
-      if (job === undefined || isTerminating(job))
+      if (job === undefined || isTerminating(job)) {
         return { writes: releaseOrphans(location, view) };
+      }
       if (isJobFinished(job)) return expire(job, view.now);
       return advance(jobState(job, view), view, pace);
     },

@@ -50,8 +50,9 @@ export function startPod(sync: PodSync): Decision {
     clock.failures = 0;
     clock.nextAttemptMs = Math.min(clock.nextAttemptMs, view.now);
   }
-  if (view.now < clock.nextAttemptMs)
+  if (view.now < clock.nextAttemptMs) {
     return { writes: [], requeueAfterMs: clock.nextAttemptMs - view.now };
+  }
   const missing = findMissingReference(pod, view);
   if (missing !== undefined) return reportMissing(sync, missing);
   const inits = containersOf(pod, "initContainers");

@@ -62,8 +62,9 @@ function concerns(
   const { place: location, object, before } = change;
   if (isOf(location, SERVICES)) return [location];
   if (isOf(location, kept) && isOf(kept, ENDPOINTS)) return [{ ...location, ...SERVICES }];
-  if (isOf(location, kept))
+  if (isOf(location, kept)) {
     return selfOrController(change, { collection: SERVICES, kind: "Service" });
+  }
   if (!isOf(location, PODS)) return [];
   return view
     .list(SERVICES, location.namespace)

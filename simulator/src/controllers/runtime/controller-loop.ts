@@ -80,8 +80,9 @@ function enqueueAffected(change: Change, loop: LoopContext): void {
   const view = viewOf(loop);
   for (const [controller, { concerns }] of loop.controllers.entries()) {
     try {
-      for (const location of concerns(change, view))
+      for (const location of concerns(change, view)) {
         loop.queue.add({ controller, place: location });
+      }
     } catch (error) {
       loop.onInternalError(error);
     }

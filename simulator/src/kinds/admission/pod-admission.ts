@@ -153,8 +153,9 @@ function priorityOf(pod: JsonObject, context: ClusterContext): Priority {
   const stored = context.store.get({ ...CLASSES, namespace: "", name });
   if (stored !== undefined) return priorityOfClass(stored);
   const value = SYSTEM_CLASSES.get(name);
-  if (value === undefined)
+  if (value === undefined) {
     throw admissionError(pod, `no PriorityClass with name ${name} was found`);
+  }
   return { className: name, value, preemption: "PreemptLowerPriority" };
 }
 

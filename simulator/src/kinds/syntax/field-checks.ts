@@ -157,8 +157,9 @@ export function overLimitErrors(field: string, intOrPercent: Json): readonly Fie
 
 /** Whether an integer or percentage is zero. An invalid string counts as zero. */
 export function isZeroOrInvalid(intOrPercent: Json | undefined): boolean {
-  if (typeof intOrPercent === "string")
+  if (typeof intOrPercent === "string") {
     return !PERCENT.test(intOrPercent) || Number.parseInt(intOrPercent, 10) === 0;
+  }
   return intOrPercent === undefined || intOrPercent === 0;
 }
 

@@ -61,8 +61,9 @@ export function removeChangedFields(
   for (const [identity, manager] of managers) {
     const isUntouched = identity === self || isEmptySet(intersectSets(touched, manager.fields));
     const fields = isUntouched ? manager.fields : differenceSets(manager.fields, touched);
-    if (!isEmptySet(fields))
+    if (!isEmptySet(fields)) {
       remaining.set(identity, isUntouched ? manager : { ...manager, fields });
+    }
   }
   return remaining;
 }

@@ -51,8 +51,9 @@ function diffValues(
   if (next === undefined) return removedValue(live, schema);
   const before = typeValue(live, schema);
   const after = typeValue(next, schema);
-  if (hasNoChildren(before) && hasNoChildren(after))
+  if (hasNoChildren(before) && hasNoChildren(after)) {
     return isJsonEqual(live, next) ? SAME : MODIFIED;
+  }
   const children = diffChildren(before, after);
   return before.kind === after.kind ? children : { ...children, own: ["modified"] };
 }

@@ -101,8 +101,9 @@ function checkItems(
       schema.listType === "atomic"
         ? { kind: "element", element: { kind: "index", index }, text: String(index) }
         : itemElement(value, schema);
-    if (found.kind === "fault")
+    if (found.kind === "fault") {
       return [...errors, errorAt(node, `element ${index}: ${found.what}`)];
+    }
     if (seen.has(found.text) && !options.isLive) {
       errors.push(errorAt(node, `duplicate entries for key ${fieldPathText([found.element])}`));
     }

@@ -155,8 +155,9 @@ function scanNumber(scan: Scan): boolean {
   consume(scan, "-");
   if (!isDigit(scan.text[scan.at])) return fail(scan, "in numeric literal");
   if (!consume(scan, "0")) skip(scan, DIGITS);
-  if (consume(scan, ".") && !scanDigits(scan, "after decimal point in numeric literal"))
+  if (consume(scan, ".") && !scanDigits(scan, "after decimal point in numeric literal")) {
     return false;
+  }
   if (!consume(scan, "e") && !consume(scan, "E")) return true;
   if (!consume(scan, "+")) consume(scan, "-");
   return scanDigits(scan, "in exponent of numeric literal");

@@ -46,8 +46,9 @@ export function bindPod(call: ObjectCall, context: ClusterContext): CallResult {
   if (node === "") throw internalError("target.name: Required value");
   const pod = requireLive(call, context);
   checkUnbound(pod, call);
-  if (!options.isDryRun)
+  if (!options.isDryRun) {
     context.store.put(locationOf(call), bound(pod, { node, now: context.now() }));
+  }
   return { code: 201, body: CREATED, warnings };
 }
 

@@ -208,8 +208,9 @@ function nextGeneration(
   next: JsonObject,
   { live, call }: { live: JsonObject; call: ObjectCall },
 ): JsonObject {
-  if (call.subresource === "status" || !isDesiredStateChanged(next, live, call.resource))
+  if (call.subresource === "status" || !isDesiredStateChanged(next, live, call.resource)) {
     return next;
+  }
   const generation = (numberAt(live, "metadata", "generation") ?? 0) + 1;
   return withMetadata(next, { generation });
 }

@@ -136,8 +136,8 @@ export function orderItems(merged: readonly Json[], orders: Orders): readonly Js
   const places = merged.map((item) => inPatch.of(item));
   const patchItems = sorted(
     merged.flatMap((item, index) => {
-      const place = places[index] ?? -1;
-      return place < 0 ? [] : [{ item, index: place }];
+      const position = places[index] ?? -1;
+      return position < 0 ? [] : [{ item, index: position }];
     }),
   );
   const serverItems = sorted(

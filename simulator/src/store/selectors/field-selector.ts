@@ -154,8 +154,9 @@ function fieldLabelsOf(owner: FieldOwner): FieldLabels {
   if (owner.isCustom) return customLabels(owner);
   const name = groupKind(owner);
   const own = LABELS.get(name);
-  if (own === undefined)
+  if (own === undefined) {
     return { fields: mapOf(METADATA), describeUnsupported: unsupportedMetadataLabel };
+  }
   return {
     fields: mapOf(own),
     describeUnsupported: name === "Job.batch" ? unsupportedJobLabel : unsupportedLabel,

@@ -127,8 +127,9 @@ export async function updateRef(update: RefUpdate): Promise<"updated" | "moved">
     return "updated";
   } catch (error) {
     const code = errorCode(error);
-    if (code === "EISDIR" || code === "ENOTEMPTY" || code === "EEXIST")
+    if (code === "EISDIR" || code === "ENOTEMPTY" || code === "EEXIST") {
       throw refConflictError(update.ref);
+    }
     throw error;
   } finally {
     await file.close();

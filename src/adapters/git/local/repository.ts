@@ -51,8 +51,9 @@ export class LocalRepository implements SourcePort {
       if (found === undefined) throw await missingRef(folder, ref, list);
       tip = await this.#readWithRetry(undefined, async () => await peelRef(store, found));
     }
-    if (ref.commit !== undefined || this.#options.verifier !== undefined)
+    if (ref.commit !== undefined || this.#options.verifier !== undefined) {
       await this.readCommit(tip);
+    }
     return tip;
   }
 

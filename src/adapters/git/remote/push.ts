@@ -72,8 +72,9 @@ async function readRefForPush({ url, http }: Remote, ref: string): Promise<strin
   });
   const lines = parsePktLines(await bytesOf(response.body)) ?? [];
   const [first] = lines;
-  if (first === undefined || textOfPkt(first) !== `# service=${SERVICE}`)
+  if (first === undefined || textOfPkt(first) !== `# service=${SERVICE}`) {
     throw invalidResponseError(url);
+  }
   const refs = lines.slice(1).map((line) => textOfPkt(line).split("\0")[0] ?? "");
   return refs.find((line) => line.slice(NO_COMMIT.length + 1) === ref)?.slice(0, NO_COMMIT.length);
 }

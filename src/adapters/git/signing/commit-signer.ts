@@ -30,8 +30,9 @@ const REASONS: ReadonlyMap<unknown, string> = new Map([
 export function openCommitSigner(path: string): SignCommit {
   return async (text) => {
     const signature = signWithSsh(text, await readKey(path));
-    if (signature === undefined)
+    if (signature === undefined) {
       throw keyError(path, `has an unsupported type: ${CREATE_KEY_ADVICE}`);
+    }
     return signature;
   };
 }

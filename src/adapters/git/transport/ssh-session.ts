@@ -130,8 +130,9 @@ export class SshSession {
 
   #throwOnErrorPacket(chunks: readonly Buffer[], isFirstRequest: boolean): readonly Buffer[] {
     const serverText = findErrorPacket(chunks);
-    if (serverText !== undefined)
+    if (serverText !== undefined) {
       throw serverError(this.#command.url, maskCredentials(serverText), isFirstRequest);
+    }
     return chunks;
   }
 

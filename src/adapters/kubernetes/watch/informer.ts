@@ -221,8 +221,9 @@ export class Informer implements ResourceWatch {
     this.#deletedJobs.delete(key);
     this.#deletedJobs.set(key, object);
     const [oldest] = this.#deletedJobs.keys();
-    if (this.#deletedJobs.size > DELETED_JOBS_MAX && oldest !== undefined)
+    if (this.#deletedJobs.size > DELETED_JOBS_MAX && oldest !== undefined) {
       this.#deletedJobs.delete(oldest);
+    }
   }
 
   #onNotServed(): number {
@@ -304,8 +305,9 @@ class EditHistory {
     this.#editsByKey.delete(key);
     if (next.length > 0) this.#editsByKey.set(key, next);
     const [oldest] = this.#editsByKey.keys();
-    if (this.#editsByKey.size > OBJECTS_MAX && oldest !== undefined)
+    if (this.#editsByKey.size > OBJECTS_MAX && oldest !== undefined) {
       this.#editsByKey.delete(oldest);
+    }
   }
 
   forget(key: ObjectKey): void {

@@ -70,8 +70,9 @@ async function rebuildPullRequest(update: Update): Promise<UpdateOutcome> {
   const isOpened = latest !== undefined && latest.number > proposal.notes.newest;
   const byIdentity = isOpened ? setOpenedNumber(proposal.book, latest.number) : proposal.book;
   proposal.book = applyPullRequestState(byIdentity, latest, branches.base);
-  if (latest?.state === "open" && latest.base !== branches.base)
+  if (latest?.state === "open" && latest.base !== branches.base) {
     return leaveRetargeted(context, latest);
+  }
   const base = currentInputs(context);
   const planned = await planEdits(context);
   const outcome = planned === undefined ? "same" : await publishOrClose(update, planned);

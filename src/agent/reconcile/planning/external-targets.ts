@@ -127,14 +127,14 @@ export class ExternalTargets {
     try {
       const observed = await ports.cluster.read(ref);
       if (observed.kind !== "present") return UNPOLLED;
-      const answer = await ports.external.query({
+      const result = await ports.external.query({
         kind,
         secret: observed.object,
         allow: config.external.allow,
         endpoints: config.external.endpoints,
         signal,
       });
-      return { result: answer, secretVersion: resourceVersionOf(observed.object) };
+      return { result, secretVersion: resourceVersionOf(observed.object) };
     } catch (error) {
       // The edge to the Secret reports the API error.
       if (!(error instanceof ClusterError)) throw error;

@@ -107,8 +107,9 @@ export class SnapshotBuilder {
       put(this.#observations, key, observed.observations.get(key));
       put(this.#rolloutStatuses, key, observed.rollouts.get(key));
       const checked = this.#checked.get(key);
-      if (checked?.isFromThisPass === true)
+      if (checked?.isFromThisPass === true) {
         this.#checked.set(key, { ...checked, isFromThisPass: false });
+      }
       this.#changed.add(key);
     }
     for (const each of [this.#overlaid, this.#fresh, this.#held, this.#dependents, this.#pods]) {

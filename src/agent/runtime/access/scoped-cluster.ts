@@ -272,8 +272,9 @@ export class ScopedCluster implements ClusterPort {
     };
     if (this.#mayListAll(selection)) await tryList(selection);
     if (lists.length > 0) return { lists, denied, isComplete: true };
-    for (const { selection: part } of this.#partsOf(selection, extraNamespaces))
+    for (const { selection: part } of this.#partsOf(selection, extraNamespaces)) {
       await tryList(part);
+    }
     return { lists, denied, isComplete: false };
   }
 

@@ -48,8 +48,9 @@ export class AccessPolicy {
     if (kinds.length > 0 && !kinds.includes(kind)) {
       return `kind ${kind} is not in the stack's allow.kinds`;
     }
-    if (kind === "Namespace")
+    if (kind === "Namespace") {
       return this.#denyNamespaceOrName({ ...id, namespace: id.name, name: "" });
+    }
     if (id.namespace === "" && this.namespaces.length > 0 && kinds.length === 0) {
       return `the cluster-scoped kind ${kind} is not in the stack's allow.kinds`;
     }

@@ -101,8 +101,9 @@ export function checkForgeApi(text: string): Checked<string> {
   if (text.length > URL_LENGTH_MAX || !checkExternalHost(`${host}${port}`).ok) {
     return invalidApiUrl("is not a valid API URL");
   }
-  if (scheme.toLowerCase() === "http" && !isLoopback(host))
+  if (scheme.toLowerCase() === "http" && !isLoopback(host)) {
     return invalidApiUrl("does not use HTTPS");
+  }
   return { ok: true, value: text.replace(/\/+$/, "") };
 }
 

@@ -69,8 +69,9 @@ function changeExisting(
 ): TextChange | UnadoptedReason {
   const { live, desired, isAddition } = edit;
   if (isJsonEqual(value, live)) return "already";
-  if (isAddition || (desired !== undefined && !isSameIgnoringControlKeys(value, desired)))
+  if (isAddition || (desired !== undefined && !isSameIgnoringControlKeys(value, desired))) {
     return "git-moved";
+  }
   if (live === undefined) {
     return isByIndex(edit.path, steps) ? "unclear-path" : { kind: "remove", steps };
   }
@@ -94,15 +95,15 @@ function isSameIgnoringControlKeys(value: Json, desired: Json): boolean {
 }
 
 function changeMissing(
-  { value, unresolved: left }: FollowedPath,
+  { value, unresolved }: FollowedPath,
   steps: readonly Step[],
   edit: FieldEdit,
 ): TextChange | UnadoptedReason {
   const { live } = edit;
   if (live === undefined) return "not-in-file";
-  const [element, ...rest] = left;
+  const [element, ...rest] = unresolved;
   if (element === undefined) return "unclear-path";
-  const whole = nest(left, live);
+  const whole = nest(unresolved, live);
   if (whole === undefined) return "unclear-path";
   if (value === null) return { kind: "set", steps, value: whole };
   if (isJsonList(whole) && isJsonList(value)) {
@@ -145,13 +146,13 @@ const ITEMS_MAX = 200;
 function findOrder(git: Json, live: Json): readonly number[] | undefined {
   if (!isJsonList(git) || !isJsonList(live)) return undefined;
   if (git.length !== live.length || git.length > ITEMS_MAX) return undefined;
-  const left = new Set(git.keys());
+  const unresolved = new Set(git.keys());
   const order = live.map((item) => {
     const index =
-      [...left].find((each) => isJsonEqual(git[each], item)) ??
-      [...left].find((each) => isSubset(git[each] ?? null, item)) ??
+      [...unresolved].find((each) => isJsonEqual(git[each], item)) ??
+      [...unresolved].find((each) => isSubset(git[each] ?? null, item)) ??
       -1;
-    left.delete(index);
+    unresolved.delete(index);
     return index;
   });
   const isReordered = order.some((from, to) => from !== to);

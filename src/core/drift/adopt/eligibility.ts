@@ -58,10 +58,10 @@ export function findComputed(
   pointer: string,
 ): "rendered" | "generated" | undefined {
   if (rendering === undefined) return undefined;
-  const { steps, unresolved: left } = followPath(body, parsePath(pointer) ?? []);
+  const { steps, unresolved } = followPath(body, parsePath(pointer) ?? []);
   function overlaps(field: readonly Step[]): boolean {
     return field.every((step, depth) =>
-      depth < steps.length ? step === steps[depth] : left.length === 0,
+      depth < steps.length ? step === steps[depth] : unresolved.length === 0,
     );
   }
   if (rendering.substituted?.some(overlaps) === true) return "rendered";
@@ -105,9 +105,9 @@ export function classifyDrifts<D extends AdoptableDrift>(
     }
     const { file, line } = manifest.location;
     const reason = findUnadoptable(drift, { manifest, includesRights }) ?? findPrivate(drift);
-    if (reason === undefined)
+    if (reason === undefined) {
       classified[isBuilt(manifest) ? "built" : "plain"].push({ drift, file });
-    else classified.refused.push({ drift, reason, file, ...(isBuilt(manifest) ? {} : { line }) });
+    } else classified.refused.push({ drift, reason, file, ...(isBuilt(manifest) ? {} : { line }) });
   }
   return classified;
 }

@@ -113,6 +113,6 @@ export function withoutControlKeys(value: Json): Json {
  * Whether a body has the live value at a path. If `live` is `undefined`, the path must be absent.
  */
 export function hasValueAt(body: Json, path: FieldPath, live: Json | undefined): boolean {
-  const { unresolved: left, value } = followPath(body, path);
-  return left.length === 0 ? isJsonEqual(value, live) : live === undefined;
+  const { unresolved, value } = followPath(body, path);
+  return unresolved.length === 0 ? isJsonEqual(value, live) : live === undefined;
 }

@@ -124,16 +124,16 @@ function editDriftsInFile<D extends AdoptableDrift>(
   const budget = { remaining: allowance };
   const { text, outcomes } = editParts(file, first, { edits, budget });
   if (shared !== undefined) shared.remaining -= allowance - budget.remaining;
-  const left = [...outcomes];
-  const answers = located.map(({ each, location: place }) => {
-    const result = place === undefined ? undefined : left.shift();
+  const unresolved = [...outcomes];
+  const results = located.map(({ each, location: place }) => {
+    const result = place === undefined ? undefined : unresolved.shift();
     if (result === undefined) return refuse(each, "no-manifest");
     const { outcome, line } = result;
     return outcome === "edited"
       ? { drift: each.drift, file, line }
       : { drift: each.drift, reason: outcome, file, line };
   });
-  return { text, results: answers };
+  return { text, results };
 }
 
 /** Returns `undefined` unless the file has exactly one matching object. */

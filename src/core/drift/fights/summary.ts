@@ -91,8 +91,9 @@ function listFight(entry: FightAtPath, at: SummaryOptions): ListedFight {
   const common = { path, managers, count, firstMs, lastMs, left: undefined };
   const left = at.unenforced?.get("") ?? at.unenforced?.get(path);
   if (left !== undefined) return { ...common, ...NOT_CONTESTED, state: "left", left };
-  if (!isContested(fight, at))
+  if (!isContested(fight, at)) {
     return { ...common, ...NOT_CONTESTED, state: uncontestedState(fight) };
+  }
   const nextMs = Math.max(nextRevertMs(fight, at.rules), entry.wholeNextMs ?? 0);
   const isPaused = isStopped(fight, at);
   return {

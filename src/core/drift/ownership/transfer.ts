@@ -80,7 +80,7 @@ export interface TransferPlan {
 export function planTransfer(input: TransferInput): TransferPlan {
   const { entries, undecodable } = readManagerEntries(input.live);
   const own = entries.find((entry) => isOwnEntry(entry, input.manager));
-  const [doable, left] = partitionMoves(input, entries);
+  const [doable, skipped] = partitionMoves(input, entries);
   // An unparsable entry may be Lockstep's own, and adding a second one would replace it.
   const isBlocked = entries.length === 0 || (own === undefined && undecodable > 0);
   if (isBlocked) return { patch: [], skipped: input.moves };
@@ -88,11 +88,11 @@ export function planTransfer(input: TransferInput): TransferPlan {
   const remainders = remaindersOf(entries, pathsByIdentity(doable), input.live);
   const gained = unionAll([input.claims ?? EMPTY_SET, ...remainders.map((each) => each.gained)]);
   const ownRaw = changeOwn(own, gained, input);
-  if (ownRaw === undefined) return { patch: [], skipped: left };
+  if (ownRaw === undefined) return { patch: [], skipped };
   const list = replaceEntries(input.live, [...remainders, { raw: own?.raw, changed: ownRaw }]);
   return {
     patch: guardedPatch(input.live, own === undefined ? [ownRaw, ...list] : list),
-    skipped: left,
+    skipped,
   };
 }
 
@@ -233,11 +233,11 @@ export function rebasePaths(
   const target = to.byVersion.get(to.apiVersion);
   if (source === undefined || target === undefined) return EMPTY_SET;
   return filterSet(paths, (path) => {
-    const [left, right] = [resolvePath(source, path), resolvePath(target, path)];
-    if (left.kind === "missing" || right.kind === "missing") return false;
+    const [skipped, right] = [resolvePath(source, path), resolvePath(target, path)];
+    if (skipped.kind === "missing" || right.kind === "missing") return false;
     const node = nodeAt(entry.fields, path);
     // A container need only exist, because its children are checked separately.
     const isContainer = node !== undefined && !isLeaf(node);
-    return isContainer || isJsonEqual(left.value, right.value);
+    return isContainer || isJsonEqual(skipped.value, right.value);
   });
 }

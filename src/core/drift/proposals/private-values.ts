@@ -39,8 +39,8 @@ export class PrivateValues {
     const computed = manifest && findComputed(manifest, path);
     const contained = this.#variables.filter((value) => texts.some((text) => text.includes(value)));
     if (computed !== undefined || contained.length === 0) return computed;
-    const { unresolved: left, value } = followPath(manifest?.body ?? null, parsePath(path) ?? []);
-    const inGit = left.length === 0 ? textsOf(value) : [];
+    const { unresolved, value } = followPath(manifest?.body ?? null, parsePath(path) ?? []);
+    const inGit = unresolved.length === 0 ? textsOf(value) : [];
     return contained.every((each) => inGit.some((text) => text.includes(each)))
       ? undefined
       : "rendered";

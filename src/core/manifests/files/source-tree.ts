@@ -76,8 +76,9 @@ export function folderOf(path: string): string {
 /** The ancestors of a path, from the deepest to `.`. */
 export function foldersAbove(path: string): readonly string[] {
   const folders: string[] = [];
-  for (let current = path; current !== "."; current = folderOf(current))
+  for (let current = path; current !== "."; current = folderOf(current)) {
     folders.push(folderOf(current));
+  }
   return folders;
 }
 

@@ -71,8 +71,9 @@ function integerOf(bare: string): PlainScalar | undefined {
 }
 
 function exactInteger(value: bigint): PlainScalar {
-  if (value <= EXACT_INTEGER_MAX && value >= -EXACT_INTEGER_MAX)
+  if (value <= EXACT_INTEGER_MAX && value >= -EXACT_INTEGER_MAX) {
     return { kind: "integer", value: Number(value) };
+  }
   return {
     kind: "refused",
     rounded: Number(value),

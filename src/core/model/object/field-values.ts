@@ -45,8 +45,9 @@ function combine(before: FieldValues, step: (from: FieldValue) => FieldValues): 
 }
 
 function stepInto({ path, value }: FieldValue, name: string): FieldValues {
-  if (!isJsonObject(value))
+  if (!isJsonObject(value)) {
     return { values: [], typeMismatches: [{ path, expected: "an object" }] };
+  }
   const inner = valueAt(value, name);
   const innerPath = path === "" ? name : `${path}.${name}`;
   const isPresent = inner !== undefined && inner !== null;

@@ -52,8 +52,9 @@ export interface PreflightInput {
 export function decidePreflight(input: PreflightInput, context: PlanContext): PreflightDecision {
   const { item, write } = input;
   if (input.isRecreatable && input.areGatesOpen) return findDryRunOutcome(input, context);
-  if (write.kind === "revert" || !context.snapshot.rules.isPreflighted)
+  if (write.kind === "revert" || !context.snapshot.rules.isPreflighted) {
     return WITHOUT_DRY_RUN.passed;
+  }
   const known = findPassedDryRun(item, write);
   if (known !== undefined) return { kind: "passed", nextHistory: known };
   if (input.isRecreatable && isKnownImmutable(item, write)) return WITHOUT_DRY_RUN.later;

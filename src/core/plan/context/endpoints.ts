@@ -91,8 +91,9 @@ function resolveRolloutStatus(context: PlanContext, key: ObjectKey): ObservedEnd
   const rollout = context.snapshot.rollouts.get(key);
   const item = context.states.get(key);
   // An object that was only read by name, as before a take-over, has no rollout status yet.
-  if (rollout === undefined && item !== undefined)
+  if (rollout === undefined && item !== undefined) {
     requestQuery(context, { type: "rollout", ref: item.ref });
+  }
   return { observation: rollout === undefined ? "unreadable" : observation, rollout };
 }
 

@@ -82,7 +82,7 @@ export interface Queried<Value> {
   readonly queries: readonly Query[];
 }
 
-export function answered<Value>(value: Value): Queried<Value> {
+export function withoutQueries<Value>(value: Value): Queried<Value> {
   return { value, queries: [] };
 }
 

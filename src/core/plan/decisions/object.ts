@@ -259,8 +259,9 @@ function decideRecreation(
   const { value: probe, queries } = probeRecreation(item, desired, context);
   requestQueries(context, queries);
   if (probe === undefined) return { ...held, hasQueries: true };
-  if (probe.kind === "impossible")
+  if (probe.kind === "impossible") {
     return { ...held, error: explainRejectedReplacement(seen.error, probe) };
+  }
   const step = planStep(item, { ...write, drift, after: gates.after }, context.snapshot);
   const pods = canKeepPods(item) ? { keepsPods: true } : {};
   return { ...held, error: undefined, step: { ...step, why: "recreate", transfer: [], ...pods } };

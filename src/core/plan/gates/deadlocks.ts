@@ -149,8 +149,9 @@ function waitsOfOrphan(
   ids: ReadonlyMap<ObjectKey, ObjectId>,
   context: PlanContext,
 ): readonly PermanentWait[] {
-  if (action !== "hold" || requeueAtMs !== undefined || !isLiveRolledOut(ref.id, context))
+  if (action !== "hold" || requeueAtMs !== undefined || !isLiveRolledOut(ref.id, context)) {
     return [];
+  }
   return waits.flatMap((by): readonly PermanentWait[] => {
     const target = ids.get(by) ?? context.states.get(by)?.manifest.id;
     if (target === undefined || isNeededInGit(ref.id, by, context)) return [];

@@ -119,8 +119,9 @@ export class TrackedSnapshot {
     const snapshot = this.#snapshot;
     if (!this.#log.isRecording) return snapshot[field];
     this.#log.note(field);
-    if (!this.#copies.has(field))
+    if (!this.#copies.has(field)) {
       this.#copies.set(field, copyContainers(unkeyedPart(snapshot, field)));
+    }
     if (field === "otherStacks") return this.#otherStacks(snapshot);
     return field === "sources" ? this.#sources(snapshot) : snapshot[field];
   }
@@ -167,7 +168,7 @@ function fieldsOf(snapshot: Snapshot): readonly (keyof Snapshot)[] {
 function unkeyedPart(snapshot: Snapshot, field: keyof Snapshot): unknown {
   if (field === "sources") return { ...snapshot.sources, followed: undefined, read: undefined };
   if (field !== "otherStacks") return snapshot[field];
-  // `referring` is only read together with `readings`.
+  // `referring` is only read together with `rollouts`.
   const untracked = { rollouts: undefined, referring: undefined, waiting: undefined };
   return snapshot.otherStacks.map((each) => ({ ...each, ...untracked }));
 }

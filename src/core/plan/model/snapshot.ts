@@ -93,7 +93,7 @@ export interface OtherStack {
    * process does not run it.
    */
   readonly rollouts: ReadonlyMap<ObjectKey, RolloutStatus> | undefined;
-  /** The keys of `readings` whose objects may refer to others. If undefined, all readings are searched. */
+  /** The keys of `rollouts` whose objects may refer to others. If undefined, all of them are searched. */
   readonly referring?: ReadonlySet<ObjectKey> | undefined;
   /**
    * For each orphan, the objects that blocked its deletion in the last pass. Empty while suspended.

@@ -67,8 +67,9 @@ export function findCapacityDeadlock(
 ): OrphanPlan["deadlock"] {
   const id = idOf(orphan);
   const key = objectKey(plan.ref.id);
-  if (podTemplateOrPodOf(orphan) === undefined || id.namespace !== plan.ref.id.namespace)
+  if (podTemplateOrPodOf(orphan) === undefined || id.namespace !== plan.ref.id.namespace) {
     return undefined;
+  }
   const rollout = snapshot.rollouts.get(key);
   const cause = plan.error?.message ?? (rollout && findStallCause(rollout))?.message ?? "";
   const isAntiAffine =

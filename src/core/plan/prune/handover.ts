@@ -14,11 +14,11 @@ import { findPrerequisites } from "../../rollout/graph/structure/prerequisites.t
 import { statusCount } from "../../rollout/status-fields.ts";
 import { isLiveRolledOut } from "../context/endpoints.ts";
 import {
-  answered,
   findEarlierManifest,
   joinQueried,
   type PlanContext,
   type Queried,
+  withoutQueries,
 } from "../context/plan-context.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import { findLive } from "../model/snapshot.ts";
@@ -47,7 +47,7 @@ export function findUnreadySuccessor(
   waiting: ReadonlySet<ObjectPlan>,
   context: PlanContext,
 ): Queried<ObjectPlan | undefined> {
-  if (!isServing(object, context)) return answered(undefined);
+  if (!isServing(object, context)) return withoutQueries(undefined);
   const { memos, desired } = context.snapshot;
   const { value: manifests, queries } = findSuccessors(object, {
     wanted: memos.call(groupWanted, desired.manifests).get(ref.id.namespace) ?? [],
@@ -102,12 +102,12 @@ function findSuccessors(orphan: JsonObject, routes: Routes): Queried<readonly Ma
       )
       .flatMap(({ body }) => backendsOf(body));
     const services = wanted.filter(({ id }) => backends.includes(objectKey(id)));
-    return answered(services.flatMap(({ body }) => findSelected(body, wanted)));
+    return withoutQueries(services.flatMap(({ body }) => findSelected(body, wanted)));
   }
   if (isKind(orphan, "Service")) {
     const key = objectKey(idOf(orphan));
     return joinQueried([
-      answered(wanted.filter((each) => isNewLoadBalancer(each, orphan, routes.context))),
+      withoutQueries(wanted.filter((each) => isNewLoadBalancer(each, orphan, routes.context))),
       ...dropped
         .filter((each) => isKind(each, INGRESS) && backendsOf(each).includes(key))
         .map((ingress) => findSuccessors(ingress, routes)),
@@ -115,7 +115,7 @@ function findSuccessors(orphan: JsonObject, routes: Routes): Queried<readonly Ma
   }
   const selector = objectAt(orphan, "spec", "selector", "matchLabels");
   return joinQueried([
-    answered(wanted.filter(({ body }) => selects(selector, body))),
+    withoutQueries(wanted.filter(({ body }) => selects(selector, body))),
     ...wanted.map((each) => findBehindSameService(each, orphan, routes)),
     ...dropped
       .filter((each) => isKind(each, "Service") && selects(selectorOf(each), orphan))
@@ -129,16 +129,17 @@ function findBehindSameService(
   workload: JsonObject,
   { wanted, context }: Routes,
 ): Queried<readonly Manifest[]> {
-  if (kindKey(id) !== "Service") return answered([]);
+  if (kindKey(id) !== "Service") return withoutQueries([]);
   const live = findLive(objectKey(id), context.snapshot);
   if ([body, live].some((each) => selects(selectorOf(each), workload))) {
-    return answered(findSelected(body, wanted));
+    return withoutQueries(findSelected(body, wanted));
   }
   const commit = annotationOf(workload, CONTROL_KEYS.revision);
   const plans = context.snapshot.memos
     .call(findSelected, body, wanted)
     .flatMap((each) => context.decided.get(objectKey(each.id)) ?? []);
-  if (commit === undefined || plans.every((plan) => canServe(plan, context))) return answered([]);
+  if (commit === undefined || plans.every((plan) => canServe(plan, context)))
+    return withoutQueries([]);
   const { value: earlier, queries } = findEarlierManifest(
     { id, apiVersion: "v1" },
     commit,

@@ -1,7 +1,7 @@
 import { groupBy } from "../../model/base/group-by.ts";
 import { once } from "../../model/base/memoize.ts";
 import type { ObjectKey } from "../../model/object/object-id.ts";
-import { answered, type PlanContext, type Queried } from "../context/plan-context.ts";
+import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import { findHookHold } from "../hooks/cleanup.ts";
 import type { ObjectPlan, Query } from "../model/plan.ts";
 import { findMissingConfirmation } from "../policy/confirmation.ts";
@@ -81,7 +81,7 @@ export function buildPruneInputs(
         : unsettled()(object),
     unready: (orphan) =>
       successors.has(orphan.key)
-        ? answered(undefined)
+        ? withoutQueries(undefined)
         : findUnreadySuccessor(orphan, prunable, waiting(), context),
     // An orphan that waits for its own confirmation must not hold the others through the limit.
     limitError: explainPruneLimit(

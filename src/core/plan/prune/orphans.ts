@@ -3,12 +3,12 @@ import { textAt } from "../../model/object/json.ts";
 import { annotationOf, idOf, uidOf } from "../../model/object/live-object.ts";
 import type { ObjectKey } from "../../model/object/object-id.ts";
 import {
-  answered,
   findEarlierManifest,
   joinQueried,
   type PlanContext,
   type Queried,
   selectOrphan,
+  withoutQueries,
 } from "../context/plan-context.ts";
 import { type ChosenMode, chooseMode, modeIn, originText } from "../model/mode.ts";
 import { findKeepReason } from "../policy/keep.ts";
@@ -17,7 +17,7 @@ import type { Orphan } from "./dependents.ts";
 /** The members of the stack that Git no longer has, each with the reason to keep it, if there is one. */
 export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
   const members = [...context.select(selectOrphan)];
-  if (members.length === 0) return answered([]);
+  if (members.length === 0) return withoutQueries([]);
   const wanted = context.snapshot.memos.call(toSet, context.select(selectWantedUid));
   const found = members.flatMap(([key, object]) => {
     // Git has the same object under another API group.
@@ -29,7 +29,7 @@ export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
     };
     const reason = findKeepReason(object, context.snapshot);
     const { value: keep, queries } =
-      reason === undefined ? explainKeptByMode(orphan, context) : answered(reason);
+      reason === undefined ? explainKeptByMode(orphan, context) : withoutQueries(reason);
     return [{ value: [{ ...orphan, keep }], queries }];
   });
   return joinQueried(found);
@@ -57,10 +57,10 @@ function explainKeptByMode(
   const { id } = orphan.ref;
   const known = history.get(orphan.key)?.ownMode;
   if (known !== undefined) {
-    return answered(keptBy(chooseMode(id, known === "none" ? undefined : known, rules)));
+    return withoutQueries(keptBy(chooseMode(id, known === "none" ? undefined : known, rules)));
   }
   const byRules = chooseMode(id, undefined, rules);
-  if (byRules.mode !== "enforce") return answered(keptBy(byRules));
+  if (byRules.mode !== "enforce") return withoutQueries(keptBy(byRules));
   return keptByCommit(orphan, context);
 }
 
@@ -69,14 +69,14 @@ function keptByCommit(
   context: PlanContext,
 ): Queried<string | undefined> {
   const commit = annotationOf(object, CONTROL_KEYS.revision);
-  if (commit === undefined) return answered(undefined);
+  if (commit === undefined) return withoutQueries(undefined);
   const { value: manifest, queries } = findEarlierManifest(ref, commit, context);
   if (manifest === undefined || manifest === "unreachable") {
     const value = `its mode at commit ${commit.slice(0, 10)} cannot be read from the repository`;
     return { value, queries };
   }
-  if (manifest === "lost") return answered(undefined);
-  return answered(keptBy(chooseMode(ref.id, modeIn(manifest.body), context.snapshot.rules)));
+  if (manifest === "lost") return withoutQueries(undefined);
+  return withoutQueries(keptBy(chooseMode(ref.id, modeIn(manifest.body), context.snapshot.rules)));
 }
 
 function keptBy(chosen: ChosenMode): string | undefined {

@@ -5,7 +5,7 @@ import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { isFinished } from "../../rollout/pods/owned.ts";
 import { findPodReferences } from "../../rollout/references/pod-references.ts";
 import { conditionStatus, statusCount } from "../../rollout/status-fields.ts";
-import { answered, type PlanContext, type Queried } from "../context/plan-context.ts";
+import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import type { ListedPods, PodUser } from "../model/snapshot.ts";
 import type { Orphan } from "./dependents.ts";
 
@@ -32,7 +32,7 @@ export function listPods(
   const listed = context.snapshot.pods?.get(namespace);
   return listed === undefined
     ? { value: "unreadable", queries: [{ type: "pods", ref, key: namespace }] }
-    : answered(listed);
+    : withoutQueries(listed);
 }
 
 /** The first user of each object that the pods and controllers name. */

@@ -29,11 +29,11 @@ import { statusCount } from "../../rollout/status-fields.ts";
 import { isSameVersion } from "../../rollout/versions/version.ts";
 import { findFreshQueries, isLiveRolledOut } from "../context/endpoints.ts";
 import {
-  answered,
   findEarlierManifest,
   isAdmissionKind,
   type PlanContext,
   type Queried,
+  withoutQueries,
 } from "../context/plan-context.ts";
 import { isBlocked, type ObjectPlan, type Query } from "../model/plan.ts";
 import { needsResourceOf } from "./contention.ts";
@@ -62,14 +62,14 @@ export function findUnfinishedRollout(
   const unread = once(() => findUnread(running, context));
   return (orphan) => {
     const id = idOf(orphan);
-    if (isAdmissionKind(id) || RESTRICTIONS.has(kindKey(id))) return answered(undefined);
+    if (isAdmissionKind(id) || RESTRICTIONS.has(kindKey(id))) return withoutQueries(undefined);
     const isUseKnown =
       UNUSED_BY_PODS.has(kindKey(id)) ||
       (USED_BY_PODS.has(kindKey(id)) && context.snapshot.pods?.get(id.namespace) !== "forbidden");
     const first = isUseKnown
       ? undefined
       : rollingOut.find((plan) => !needsResourceOf(plan, orphan, context));
-    if (first !== undefined) return answered(first);
+    if (first !== undefined) return withoutQueries(first);
     // All candidates are checked, so that their queries are sent in one round.
     const users = [...(isUseKnown ? rollingOut : []), ...changed].flatMap((plan) => {
       const use = findPossibleUse(plan, orphan, context);
@@ -298,8 +298,9 @@ function findOperatorPodUse(
     return { queries: results.flatMap(({ queries }) => queries) };
   }
   const key = objectKey(orphan);
-  if (lists.some((each) => context.snapshot.memos.call(indexUsers, each).has(key)))
+  if (lists.some((each) => context.snapshot.memos.call(indexUsers, each).has(key))) {
     return useIf(true);
+  }
   const pods = lists.flat().filter((each) => idOf(each).kind === "Pod" && !isFinished(each));
   // A pod's spec shows what it mounts, but not what it connects to.
   if (pods.some((pod) => mayBelongTo(pod, ref.id, context))) {

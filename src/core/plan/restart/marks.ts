@@ -163,8 +163,9 @@ function findRestartDeferral(
 
 /** A workload that was never applied takes the current content as its baseline. */
 function findKnownMarks({ item, present }: RestartInputs): RestartMarks | undefined {
-  if (item.lastApplied.kind === "known")
+  if (item.lastApplied.kind === "known") {
     return recallSources(item.history.recordedSources, present);
+  }
   return item.lastApplied.kind === "none" ? present && withoutBaselines(present) : present;
 }
 

@@ -41,8 +41,9 @@ export function findSource(
   const source = { kind, name, isOptional, slot: memos.call(slotOf, used, digest) };
   const now = { ...source, state: findState(used, id, consumer, context) };
   const step = context.decided.get(objectKey(id))?.step;
-  if (step === undefined || isBookkeeping(step))
+  if (step === undefined || isBookkeeping(step)) {
     return { now, predicted: undefined, isOpen: false };
+  }
   const prediction = predictContent(step, context);
   if (prediction === undefined) return { now, predicted: undefined, isOpen: true };
   const next: ConfigSourceState = isWatched(prediction, consumer.item, context)

@@ -184,8 +184,9 @@ function driftConditions(decision: Decision): readonly Condition[] {
 export function acknowledgeRevertRequest(item: ObjectState, decision: Decision): Decision {
   const { live, ref, request } = item;
   if (live === undefined || request?.scope === undefined) return decision;
-  if (decision.hasQueries || decision.waitsForNextPass || !isRequestFulfilled(item, decision))
+  if (decision.hasQueries || decision.waitsForNextPass || !isRequestFulfilled(item, decision)) {
     return decision;
+  }
   return { ...decision, acknowledge: { ref, live } };
 }
 

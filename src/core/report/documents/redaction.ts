@@ -44,8 +44,9 @@ export function redactValue(
   if (value === undefined) return null;
   const isSecret = location.id.kind === "Secret" && location.id.group === "";
   // The number of replicas shows in every rollout anyway.
-  if (location.isSensitive === true && location.path !== "/spec/replicas")
+  if (location.isSensitive === true && location.path !== "/spec/replicas") {
     return redactStored(WITHHELD);
+  }
   const shown = isSecret ? redactSecret(escapedSegments(location.path), value) : value;
   return redactStored(maskValue(location.path, shown));
 }

@@ -70,8 +70,8 @@ export function findUnenforcedFights({
 }: Plan): ReadonlyMap<string, UnenforcedPaths> {
   return new Map([
     ...active
-      .filter(({ unenforced: left }) => left.size > 0)
-      .map(({ ref, unenforced: left }) => [objectKey(ref.id), left] as const),
+      .filter(({ unenforced }) => unenforced.size > 0)
+      .map(({ ref, unenforced }) => [objectKey(ref.id), unenforced] as const),
     ...orphans.map(({ ref }) => [objectKey(ref.id), DROPPED] as const),
   ]);
 }

@@ -24,8 +24,9 @@ export type VersionBound =
 
 /** The lowest version of a target. `unknown` counts as below every version. */
 export function minVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): VersionBound {
-  if (endpoint.observation === "unreadable")
+  if (endpoint.observation === "unreadable") {
     return { kind: "unknown", detail: "it could not be read" };
+  }
   if (endpoint.rollout === undefined) return { kind: "lowest" };
   const versions = readVersions(endpoint.rollout, options, endpoint.memos);
   return findUnknownBound(versions) ?? boundOf(textsOf(endpoint, options), lowestOf);
@@ -33,8 +34,9 @@ export function minVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): V
 
 /** The highest version of a dependent. */
 export function maxVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): VersionBound {
-  if (endpoint.observation === "unreadable")
+  if (endpoint.observation === "unreadable") {
     return { kind: "unknown", detail: "it could not be read" };
+  }
   if (endpoint.rollout === undefined) {
     return endpoint.change === "sent"
       ? boundOf(textsOf(endpoint, options), highestOf)

@@ -22,8 +22,9 @@ export function isGraphReusable(
     if (old === manifest) return true;
     if (old === undefined) return false;
     // Errors and warnings quote locations and values, which may have changed.
-    if (graph.refused.has(objectKey(old.id)) || warned.has(formatLocation(old.location)))
+    if (graph.refused.has(objectKey(old.id)) || warned.has(formatLocation(old.location))) {
       return false;
+    }
     return graphInputsOf(old, catalogue, input) === graphInputsOf(manifest, catalogue, input);
   });
 }

@@ -55,13 +55,13 @@ function withName(workload: RolloutStatus, verdict: Verdict): Verdict {
 /** A custom resource between this one and the workloads may not have passed a change on yet. */
 function assessIntermediateOwner(
   object: JsonObject,
-  { readAtMs, freshness: source }: RolloutStatus,
+  { readAtMs, freshness }: RolloutStatus,
 ): Verdict {
   const hasStatusSubresource = listAt(object, "metadata", "managedFields").some(
     (entry) => textAt(entry, "subresource") === "status",
   );
   const facts = { hasStatusSubresource, declaresObservedGeneration: false };
-  return isObserved({ object, pods: [], replicaSets: [], facts, readAtMs, freshness: source })
+  return isObserved({ object, pods: [], replicaSets: [], facts, readAtMs, freshness })
     ? OK
     : waiting("RollingOut", `${idOf(object).name}: ${notObservedText(object)}`);
 }

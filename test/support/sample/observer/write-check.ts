@@ -49,8 +49,9 @@ export function checkWrites(evidence: Evidence): CheckResult {
       if (after.isGone || before?.version === after.version) continue;
       const request = findRequest(evidence.requests, before, after);
       if (request === undefined) {
-        if (!evidence.foreign.has(after.revision))
+        if (!evidence.foreign.has(after.revision)) {
           faults.push(`${describeWrite(after)}: nobody wrote it`);
+        }
         continue;
       }
       const found = checkWrite({ before, after, request }, evidence);

@@ -37,8 +37,8 @@ export function findGoal(
   const path = parsePath(drift.path);
   if (object === undefined) return "no-manifest";
   if (path === undefined) return "unclear-path";
-  const { unresolved: left, value } = followPath(object.body, path);
-  const rendered = left.length === 0 ? value : undefined;
+  const { unresolved, value } = followPath(object.body, path);
+  const rendered = unresolved.length === 0 ? value : undefined;
   const { live, desired } = drift;
   // Templates leave empty keys behind, which the server drops.
   const isAddition = drift.class === "added" && !isEmptyValue(rendered);

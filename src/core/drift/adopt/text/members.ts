@@ -243,8 +243,8 @@ export function removeOnlyInFlow(
   if (node.flow !== true || !span || start === undefined || end === undefined) return undefined;
   const splices = removeInFlow(node, { index: 0, start, end }, text);
   const [first = span] = splices;
-  const left = text.slice(span.start, first.start) + text.slice(first.end, span.end);
-  return left.includes("#") ? splices : undefined;
+  const unresolved = text.slice(span.start, first.start) + text.slice(first.end, span.end);
+  return unresolved.includes("#") ? splices : undefined;
 }
 
 function tokensBefore(node: YAMLMap | YAMLSeq, index: number): readonly CST.SourceToken[] {

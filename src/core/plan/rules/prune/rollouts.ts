@@ -1,5 +1,5 @@
 import { objectKey } from "../../../model/object/object-id.ts";
-import { answered, type Queried } from "../../context/plan-context.ts";
+import { type Queried, withoutQueries } from "../../context/plan-context.ts";
 import { findCapacityDeadlock } from "../../prune/contention.ts";
 import type { Orphan } from "../../prune/dependents.ts";
 import { findCycleMembers, type PruneInputs } from "../../prune/inputs.ts";
@@ -23,7 +23,8 @@ export function checkRollouts({ orphan, inputs, context }: PruneSubject): PruneC
 
 function findRolloutHold(orphan: Orphan, inputs: PruneInputs): Queried<PruneHold | undefined> {
   const successor = inputs.unready(orphan);
-  const rollout = successor.value === undefined ? inputs.unsettled(orphan) : answered(undefined);
+  const rollout =
+    successor.value === undefined ? inputs.unsettled(orphan) : withoutQueries(undefined);
   const queries = [...successor.queries, ...rollout.queries];
   const plan = successor.value ?? rollout.value;
   if (plan === undefined) return { value: undefined, queries };

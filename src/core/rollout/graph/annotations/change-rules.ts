@@ -33,8 +33,9 @@ export function findChangeRuleEdges(set: ObjectSet): SetEdges {
       const members = (membersOf.get(rule.group) ?? []).filter((each) => isOther(each, annotation));
       if (members.length === 0) warnings.push(emptyGroupWarning(annotation, rule.group));
       if (edges.length + members.length > EDGES_MAX) problems.push(problemOf(annotation, TOO_MANY));
-      else
+      else {
         edges.push(...members.map((member) => edgeBetween(annotation, rule.order, member.object)));
+      }
     }
   }
   return { edges, problems, warnings };
