@@ -65,13 +65,14 @@ async function runOnSource(
     : syncStacks(options, loaded.value, context);
 }
 
-async function runOnObjects(typed: ObjectCommand, context: CommandContext): Promise<number> {
+async function runOnObjects(unresolved: ObjectCommand, context: CommandContext): Promise<number> {
   // With an id, --namespace is the object's namespace and does not filter the stacks.
-  const namespace = "ids" in typed && typed.ids.length === 0 ? typed.namespace : undefined;
-  const loaded = await loadConfig({ ...typed, namespace }, context);
-  if (!loaded.ok) return showValidationErrors(typed, loaded.problems, context);
-  const resolved = await withFullIds(typed, loaded.value.config, context);
-  if (!resolved.ok) return showValidationErrors(typed, resolved.problems, context);
+  const namespace =
+    "ids" in unresolved && unresolved.ids.length === 0 ? unresolved.namespace : undefined;
+  const loaded = await loadConfig({ ...unresolved, namespace }, context);
+  if (!loaded.ok) return showValidationErrors(unresolved, loaded.problems, context);
+  const resolved = await withFullIds(unresolved, loaded.value.config, context);
+  if (!resolved.ok) return showValidationErrors(unresolved, resolved.problems, context);
   const command = resolved.value;
   switch (command.name) {
     case "adopt":

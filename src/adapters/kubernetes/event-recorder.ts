@@ -54,7 +54,11 @@ export class EventRecorder {
     const name = `${id.name.slice(0, 200)}.${this.#nameSuffix(event)}`;
     const body = this.#eventBody(event, { name, namespace });
     const eventPath = `${path}/${encodeURIComponent(name)}`;
-    const response = await this.#client.send({ method: "POST", path: this.#query(path), body });
+    const response = await this.#client.send({
+      method: "POST",
+      path: this.#withFieldManager(path),
+      body,
+    });
     if (response.status === 409 && event.isSeries === true) {
       return this.#resumeSeries(event, eventPath);
     }
@@ -97,7 +101,7 @@ export class EventRecorder {
   async #patch(path: string, body: JsonObject): Promise<ApiResponse> {
     return this.#client.send({
       method: "PATCH",
-      path: this.#query(path),
+      path: this.#withFieldManager(path),
       body,
       contentType: "application/merge-patch+json",
     });
@@ -123,7 +127,7 @@ export class EventRecorder {
     };
   }
 
-  #query(path: string): string {
+  #withFieldManager(path: string): string {
     return `${path}?fieldManager=${encodeURIComponent(this.#manager)}`;
   }
 }

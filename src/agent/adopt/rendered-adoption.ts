@@ -242,7 +242,7 @@ async function findValuesFile(
 ): Promise<SourceText | undefined> {
   const folder = folderOf(chart);
   const defaults = posix.join(folder, "values.yaml");
-  const listed = valuesFiles.map((written) => valuesPath(folder, written));
+  const listed = valuesFiles.map((configuredPath) => valuesPath(folder, configuredPath));
   const hasOtherEnvironments = [...draft.entries.keys()].some(
     (path) =>
       folderOf(path) === folder &&

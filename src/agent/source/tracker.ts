@@ -68,14 +68,14 @@ export class SourceTracker {
   /** The tip whose checkout caused the current source error, such as a registry outage. */
   #unreadableTip: string | undefined;
   /** The last revision that was compared with the one that the cluster records. */
-  #compared = "";
+  #lastComparedRevision = "";
   /**
    * Whether a tip has passed that comparison since this replica became the leader. Until then, the
    * repository may lag behind the cluster.
    */
   #hasCaughtUp = false;
   /** Why the comparison failed. */
-  #hold:
+  #historyHold:
     | { readonly before: string; readonly commit: string; readonly error: SourceError }
     | undefined;
   #activating = Promise.resolve();
@@ -134,7 +134,7 @@ export class SourceTracker {
   reset(): void {
     this.#epoch += 1;
     this.#tip = "";
-    this.#compared = "";
+    this.#lastComparedRevision = "";
     this.#hasCaughtUp = false;
     this.#active = undefined;
     this.#rejected = undefined;
@@ -163,7 +163,7 @@ export class SourceTracker {
 
   observeTip(commit: string): boolean {
     if (commit !== this.#unreadableTip) {
-      if (commit !== this.#hold?.commit) this.#clearError();
+      if (commit !== this.#historyHold?.commit) this.#clearError();
       this.#fetchedAtMs = this.#setup.ports.clock.now();
     }
     if (commit === this.#tip) return false;
@@ -190,18 +190,18 @@ export class SourceTracker {
    */
   async checkHistory(before: string): Promise<boolean> {
     const commit = this.desired?.revision ?? "";
-    if (commit !== this.#compared) {
+    if (commit !== this.#lastComparedRevision) {
       const epoch = this.#epoch;
       const error = await this.#compare(before, commit);
       if (epoch !== this.#epoch) return false;
       if (error !== undefined) {
-        this.#hold = { before, commit, error };
+        this.#historyHold = { before, commit, error };
         this.#parts.errors.set("source", error);
         return false;
       }
-      this.#compared = commit;
+      this.#lastComparedRevision = commit;
     }
-    if (this.#hold !== undefined && this.#unreadableTip === undefined) this.#clearError();
+    if (this.#historyHold !== undefined && this.#unreadableTip === undefined) this.#clearError();
     if (commit === this.#tip) this.#hasCaughtUp = true;
     return true;
   }
@@ -221,7 +221,7 @@ export class SourceTracker {
   /** @returns why the commit must not be applied. */
   async #compare(before: string, commit: string): Promise<SourceError | undefined> {
     if (before === "" || before === commit) return undefined;
-    const hold = this.#hold;
+    const hold = this.#historyHold;
     // Searching for a missing commit is too costly to repeat in each pass.
     if (hold?.error.code === "behind-cluster" && hold.before === before && hold.commit === commit) {
       return hold.error;
@@ -333,7 +333,7 @@ export class SourceTracker {
   }
 
   #clearError(): void {
-    this.#hold = undefined;
+    this.#historyHold = undefined;
     this.#unreadableTip = undefined;
     if (this.#parts.errors.clear("source")) this.#parts.queue.requestPass();
   }

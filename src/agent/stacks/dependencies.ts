@@ -90,15 +90,15 @@ export class StackDependencies {
   /**
    * Reads the state of the dependencies. A slow read continues in the background, so that drift is
    * still reverted.
-   * @param isOnlyPass Plans the dependencies instead of reading their status. A single pass cannot
+   * @param isSinglePass Plans the dependencies instead of reading their status. A single pass cannot
    * wait for their leaders, which may never see its commit.
    */
-  async read(desired: DesiredState, isOnlyPass: boolean): Promise<readonly StackWait[]> {
+  async read(desired: DesiredState, isSinglePass: boolean): Promise<readonly StackWait[]> {
     const waits = this.#isReading
       ? undefined
       : await this.#parts.requests.run({
           keys: [],
-          send: async () => this.#read(desired, isOnlyPass),
+          send: async () => this.#read(desired, isSinglePass),
         });
     this.#waits =
       waits ??
@@ -106,12 +106,12 @@ export class StackDependencies {
     return this.#waits;
   }
 
-  async #read(desired: DesiredState, isOnlyPass: boolean): Promise<readonly StackWait[]> {
+  async #read(desired: DesiredState, isSinglePass: boolean): Promise<readonly StackWait[]> {
     const { revision } = desired;
     const localProgress = this.#parts.otherStacks.localProgress(this.#stacks);
     this.#isReading = true;
     const found = await Promise.all(
-      this.#stacks.map(async (each) => this.#check(each, desired, isOnlyPass)),
+      this.#stacks.map(async (each) => this.#check(each, desired, isSinglePass)),
     ).finally(() => {
       this.#isReading = false;
     });
@@ -126,11 +126,11 @@ export class StackDependencies {
   async #check(
     stack: StackConfig,
     desired: DesiredState,
-    isOnlyPass: boolean,
+    isSinglePass: boolean,
   ): Promise<StackWait | undefined> {
     const { otherStacks, setup } = this.#parts;
     try {
-      const observed = isOnlyPass
+      const observed = isSinglePass
         ? { status: await otherStacks.plan(stack), hasAgent: true }
         : await otherStacks.readStatus(stack);
       const tip = await otherStacks.findTip(stack, `${desired.revision} ${observed.status.tip}`);

@@ -114,8 +114,8 @@ function unknownCommand(name: string, program: Program): Parsed<never> {
   return argumentError(`unknown command "${name}"`, suggest(name, names) ?? commandList(program));
 }
 
-function unknownOption(typed: string, state: ParseState): Parsed<never> {
-  const [flag = ""] = typed.split("=");
+function unknownOption(argument: string, state: ParseState): Parsed<never> {
+  const [flag = ""] = argument.split("=");
   const commands = [state.program, state.captured.command].filter((each) => each !== undefined);
   const known = commands
     .flatMap(({ options }) => options.filter(({ hidden }) => !hidden))
@@ -125,8 +125,8 @@ function unknownOption(typed: string, state: ParseState): Parsed<never> {
   return argumentError(`unknown option "${flag}"`, expected);
 }
 
-function suggest(typed: string, known: readonly string[]): string | undefined {
-  const suggestion = suggestKey(typed, known);
+function suggest(argument: string, known: readonly string[]): string | undefined {
+  const suggestion = suggestKey(argument, known);
   return suggestion === undefined ? undefined : `${DID_YOU_MEAN} "${suggestion}"?`;
 }
 
@@ -180,17 +180,17 @@ function validateOutput(name: string, values: OptionValues): readonly Problem[] 
 }
 
 function validateLogFormat(values: OptionValues): readonly Problem[] {
-  const typed = textOf(values, "logFormat") ?? "text";
-  if (typed === "text" || typed === "json") return [];
-  const what = `invalid log format ${JSON.stringify(typed)}`;
+  const argument = textOf(values, "logFormat") ?? "text";
+  if (argument === "text" || argument === "json") return [];
+  const what = `invalid log format ${JSON.stringify(argument)}`;
   return [{ where: "--log-format", what, expected: "text or json" }];
 }
 
 function validateTimeout(values: OptionValues): readonly Problem[] {
-  const typed = textOf(values, "timeout");
-  if (typed === undefined || timeoutOf(values) > 0) return [];
+  const argument = textOf(values, "timeout");
+  if (argument === undefined || timeoutOf(values) > 0) return [];
   const expected = "a positive duration of up to 24 days, such as 30s, 10m or 1h30m";
-  return [{ where: "--timeout", what: `invalid duration ${JSON.stringify(typed)}`, expected }];
+  return [{ where: "--timeout", what: `invalid duration ${JSON.stringify(argument)}`, expected }];
 }
 
 function validateConfirmations(values: OptionValues): readonly Problem[] {
@@ -199,28 +199,30 @@ function validateConfirmations(values: OptionValues): readonly Problem[] {
     { where: "--confirm-reset", key: "confirmReset", purpose: "to apply" },
   ];
   return flags.flatMap(({ where, key, purpose }) => {
-    const typed = textOf(values, key);
-    if (typed === undefined || /^[0-9a-f]{7,40}$/.test(typed)) return [];
+    const argument = textOf(values, key);
+    if (argument === undefined || /^[0-9a-f]{7,40}$/.test(argument)) return [];
     const expected = `the SHA of the commit ${purpose} (7 to 40 hex digits), as shown by lockstep status`;
-    return [{ where, what: `invalid commit SHA ${JSON.stringify(typed)}`, expected }];
+    return [{ where, what: `invalid commit SHA ${JSON.stringify(argument)}`, expected }];
   });
 }
 
 /** A Git server cannot be asked for an abbreviated SHA. */
 function validateCommit(values: OptionValues): readonly Problem[] {
-  const typed = textOf(values, "commit");
-  if (/^[0-9a-f]{40}$/i.test(typed ?? "")) return [];
-  const what = typed === undefined ? "is missing" : `invalid commit SHA ${JSON.stringify(typed)}`;
+  const argument = textOf(values, "commit");
+  if (/^[0-9a-f]{40}$/i.test(argument ?? "")) return [];
+  const what =
+    argument === undefined ? "is missing" : `invalid commit SHA ${JSON.stringify(argument)}`;
   return [{ where: "--commit", what, expected: "40 hex digits, as printed by git rev-parse HEAD" }];
 }
 
 function validateUntil(values: OptionValues): readonly Problem[] {
-  const typed = textOf(values, "until");
-  const isTime = typed === undefined || parseDuration(typed) !== undefined || isTimestamp(typed);
+  const argument = textOf(values, "until");
+  const isTime =
+    argument === undefined || parseDuration(argument) !== undefined || isTimestamp(argument);
   if (isTime) return [];
   const expected = "a duration such as 2h, or a time such as 2030-01-31T12:00:00Z";
   return [
-    { where: "--until", what: `invalid duration or time ${JSON.stringify(typed)}`, expected },
+    { where: "--until", what: `invalid duration or time ${JSON.stringify(argument)}`, expected },
   ];
 }
 

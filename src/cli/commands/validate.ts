@@ -36,7 +36,7 @@ export async function validateManifests(
     }),
   );
   const checked = await checkOutAll([...local.keys()], config, context, local);
-  const remarks = checked.flatMap((each, index) => {
+  const allLints = checked.flatMap((each, index) => {
     if (!each.ok) return [];
     const { warnings: stackWarnings, desired } = each.value;
     return [
@@ -44,7 +44,7 @@ export async function validateManifests(
       ...warnOfAutoscaledReplicas(desired.manifests, stacks[index]?.ownership.autoscalers),
     ];
   });
-  const warnings = remarks.map(({ where, what }) => `${where}: ${what}`);
+  const warnings = allLints.map(({ where, what }) => `${where}: ${what}`);
   const problems = checked.flatMap((each) =>
     each.ok ? [...each.value.desired.graph.refused.values()].flat() : each.problems,
   );
@@ -55,11 +55,11 @@ export async function validateManifests(
     for (const warning of warnings) context.log.warn(warning);
     // With validation errors, the JSON has the same shape as for every other command.
     context.stdout(renderJson(problems.length > 0 ? { stacks: [], ...found } : found));
-  } else showFound({ ...found, warnings }, stacks.length, context);
+  } else showValidationResult({ ...found, warnings }, stacks.length, context);
   return problems.length > 0 ? EXIT_CODES.problem : EXIT_CODES.inSync;
 }
 
-interface Found {
+interface ValidationResult {
   readonly problems: readonly Problem[];
   /** The number of objects in the stacks whose commit is valid. */
   readonly objects: number;
@@ -67,7 +67,11 @@ interface Found {
   readonly warnings: readonly string[];
 }
 
-function showFound(found: Found, stacks: number, context: CommandContext): void {
+function showValidationResult(
+  found: ValidationResult,
+  stacks: number,
+  context: CommandContext,
+): void {
   const { problems, objects, leftOut } = found;
   const warnings = found.warnings.map(warningLine);
   const files = leftOut === undefined ? [] : [[explainLeftOut(leftOut)]];

@@ -14,17 +14,17 @@ import { type LoadedConfig, withConnection } from "./config.ts";
  * Builds a configuration without a file, for the cluster that kubectl would use. Clones go to a
  * temporary folder.
  */
-export async function configOf(
+export async function buildAdHocConfig(
   stack: JsonObject,
   options: CommandOptions,
   commandContext: CommandContext,
 ): Promise<Parsed<AgentConfig>> {
-  const written = {
+  const rawConfig = {
     cluster: { name: "default", connect: "kubeconfig" },
     agent: { workDir: await commandContext.temporaryFolder() },
     stacks: [stack],
   };
-  const parsed = parseConfig(JSON.stringify(written), "");
+  const parsed = parseConfig(JSON.stringify(rawConfig), "");
   if (parsed.ok) return { ok: true, value: withConnection(parsed.value.config, options) };
   const problems = parsed.problems.map(({ what, expected }) => ({
     where: "arguments",
@@ -99,7 +99,7 @@ async function readAdHocStack(
     namespace: options.namespace,
     source: withoutUnset({ url: location, tokenEnv, branch: options.source.ref }),
   };
-  const first = await configOf(withoutUnset(typed), options, commandContext);
+  const first = await buildAdHocConfig(withoutUnset(typed), options, commandContext);
   if (!first.ok) return first;
   const target = await (await commandContext.inspect(first.value)).findTarget();
   const located = await commandContext.locateSource(options.source, folders);
@@ -110,7 +110,7 @@ async function readAdHocStack(
     namespace: options.namespace ?? (target.namespace || "default"),
   };
   // Two sources can get the same name, and must not delete each other's objects.
-  const config = await configOf(
+  const config = await buildAdHocConfig(
     { ...settings, prune: { enabled: false } },
     options,
     commandContext,

@@ -272,8 +272,8 @@ function phaseChanges(
   if (words === undefined || (view.isApplied && object.phase === "ApplyingChanges")) return [];
   const version = object.phase === "Ready" ? describeVersion(object.version) : "";
   const cause = phaseReasonOf(object, view.nowMs);
-  const about = version === "" ? "" : ` (${version})`;
-  const text = `is ${words}${about}${cause === undefined ? "" : `, ${cause}`}`;
+  const versionSuffix = version === "" ? "" : ` (${version})`;
+  const text = `is ${words}${versionSuffix}${cause === undefined ? "" : `, ${cause}`}`;
   return [{ name: view.name, text, plural: cause === undefined ? `are ${words}` : undefined }];
 }
 

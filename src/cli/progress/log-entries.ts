@@ -28,11 +28,11 @@ export function logPass(
   pass: StatusChange & { readonly steps: readonly PassStep[]; readonly times: ProgressTimes },
 ): void {
   const { previous, next, steps, times } = pass;
-  const about = { stack: next.name, commit: next.revision };
+  const logFields = { stack: next.name, commit: next.revision };
   for (const drift of findNewDrift(previous, next, times)) {
     const { id: object, action, path, manager } = drift;
     log[action === "ignored" ? "info" : "warn"](`drift: ${explainEdit(drift)}`, {
-      ...about,
+      ...logFields,
       object,
       action,
       path,
@@ -41,7 +41,7 @@ export function logPass(
   }
   for (const { id, why, kind } of steps) {
     log[kind === "refused" ? "warn" : "info"](`${why} ${OUTCOMES[kind]}`, {
-      ...about,
+      ...logFields,
       object: id,
       action: why,
       outcome: kind,
@@ -52,7 +52,7 @@ export function logPass(
   logFindings(log, pass);
   logObjects(log, pass);
   const wasInSync = previous?.inSync === true && previous.revision === next.revision;
-  if (next.inSync && !wasInSync) log.info("the stack is in sync", about);
+  if (next.inSync && !wasInSync) log.info("the stack is in sync", logFields);
 }
 
 /** Logs each validation error of a commit once. */

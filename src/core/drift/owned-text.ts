@@ -20,11 +20,11 @@ export function ownedText(live: JsonObject, ownEntry: ManagerEntry): string {
   return canonicalText(linesOf(live, ownEntry.fields, ""));
 }
 
-/** @param here The value at `prefix`, passed down so that it is resolved only once. */
-function linesOf(here: Json | undefined, set: FieldSet, prefix: string): readonly Json[] {
-  return nodesInLiveOrder(here, set).flatMap((node) => {
+/** @param value The value at `prefix`, passed down so that it is resolved only once. */
+function linesOf(value: Json | undefined, set: FieldSet, prefix: string): readonly Json[] {
+  return nodesInLiveOrder(value, set).flatMap((node) => {
     const path = prefix + formatPath([node.element]);
-    const found = here === undefined ? undefined : valueIn(here, [node.element]);
+    const found = value === undefined ? undefined : valueIn(value, [node.element]);
     const below = linesOf(found, node.children, path);
     return node.isMember ? [[path, ...stateOf(found, node)], ...below] : below;
   });
@@ -37,10 +37,10 @@ function stateOf(found: Json | undefined, node: FieldNode): readonly Json[] {
 }
 
 /** Orders fields canonically, and list items as in the live list with missing items last. */
-function nodesInLiveOrder(here: Json | undefined, set: FieldSet): readonly FieldNode[] {
+function nodesInLiveOrder(value: Json | undefined, set: FieldSet): readonly FieldNode[] {
   const nodes = sortedNodes(set);
-  if (!isJsonList(here)) return nodes;
-  const positions = new Map(nodes.map((node) => [node, positionIn(here, node)]));
+  if (!isJsonList(value)) return nodes;
+  const positions = new Map(nodes.map((node) => [node, positionIn(value, node)]));
   return nodes.toSorted((a, b) => (positions.get(a) ?? 0) - (positions.get(b) ?? 0));
 }
 

@@ -85,15 +85,15 @@ function decideAll(state: PlanState): Decided {
   const kept = new Set(orphans.map(({ ref }) => objectKey(ref.id)));
   const forgotten = [...context.select(selectStaleHistory).keys()].filter((key) => !kept.has(key));
   const deadlocks = findDeadlocks(context, orphans);
-  const crowded = new Map(
+  const capacityDeadlocks = new Map(
     orphans.flatMap(({ deadlock }) =>
       deadlock ? [[deadlock.with, deadlock.message] as const] : [],
     ),
   );
-  if (deadlocks.size + crowded.size === 0) return { objects, active, orphans, forgotten };
+  if (deadlocks.size + capacityDeadlocks.size === 0) return { objects, active, orphans, forgotten };
   return {
-    objects: objects.map((each) => withDeadlock(each, deadlocks, crowded)),
-    active: active.map((each) => withDeadlock(each, deadlocks, crowded)),
+    objects: objects.map((each) => withDeadlock(each, deadlocks, capacityDeadlocks)),
+    active: active.map((each) => withDeadlock(each, deadlocks, capacityDeadlocks)),
     orphans: orphans.map((each) => orphanWithDeadlock(each, deadlocks)),
     forgotten,
   };
@@ -112,10 +112,14 @@ function withDataLoss(orphan: OrphanPlan, context: PlanContext): OrphanPlan {
   return dataLoss === undefined ? orphan : { ...orphan, dataLoss };
 }
 
-/** @param crowded Workloads that lack quota or nodes while an orphan exists. */
-function withDeadlock(plan: ObjectPlan, deadlocks: Deadlocks, crowded: Deadlocks): ObjectPlan {
+/** @param capacityDeadlocks Workloads that lack quota or nodes while an orphan exists. */
+function withDeadlock(
+  plan: ObjectPlan,
+  deadlocks: Deadlocks,
+  capacityDeadlocks: Deadlocks,
+): ObjectPlan {
   const key = objectKey(plan.ref.id);
-  const message = deadlocks.get(key) ?? crowded.get(key);
+  const message = deadlocks.get(key) ?? capacityDeadlocks.get(key);
   if (message === undefined) return plan;
   return { ...plan, conditions: [...plan.conditions, { type: "Deadlock", message }] };
 }

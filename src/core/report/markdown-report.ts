@@ -68,7 +68,7 @@ function summaryOf(report: DriftReport): string {
   const revision =
     report.revision === "" ? "no commit yet" : `commit ${markdownCode(report.revision)}`;
   // Two spaces end a line without ending the paragraph.
-  return `${verdictOf(report)}${since}  \nCompared with ${revision}; ${countAll(report, "held")} held, ${countAll(report, "ignored")} ignored.`;
+  return `${describeSyncState(report)}${since}  \nCompared with ${revision}; ${countAll(report, "held")} held, ${countAll(report, "ignored")} ignored.`;
 }
 
 /** Includes the items that the report omits. */
@@ -97,7 +97,7 @@ function originText({ entries }: DriftReport): string {
 }
 
 /** Reverted drift no longer differs from Git, but a held object still does. */
-function verdictOf(report: DriftReport): string {
+function describeSyncState(report: DriftReport): string {
   const { drift, entries } = report;
   if (drift === "none") return "The cluster does not differ from Git.";
   if (entries.some(({ state }) => state === "open")) return "The cluster differs from Git.";
@@ -177,7 +177,7 @@ const DRIFT_COLUMNS = ["Difference: Git → cluster", "Who, when"];
 function driftCells(drift: DriftStatus): readonly string[] {
   const live = drift.class === "missing" ? "missing" : codeOfValue(drift.live);
   return [
-    `${objectFieldText(drift)}: ${wantedText(drift)} → ${live}`,
+    `${objectFieldText(drift)}: ${desiredValueText(drift)} → ${live}`,
     `${whoText(drift)}, ${whenText(drift)}`,
   ];
 }
@@ -191,7 +191,7 @@ function fieldText(path: string): string {
 }
 
 /** For a missing object, the desired value would be the whole manifest. */
-function wantedText({ class: driftClass, path, desired }: DriftStatus): string {
+function desiredValueText({ class: driftClass, path, desired }: DriftStatus): string {
   if (driftClass === "missing") return "present";
   return isSetByAgent(path) ? `${codeOfValue(desired)} (set by Lockstep)` : codeOfValue(desired);
 }

@@ -221,12 +221,12 @@ function renderDiagram(graph: Graph): string {
 function commitMessage(report: DriftReport): string {
   const { cluster, stack, entries } = report;
   const counts = summarizeReport(report);
-  const about = `of ${stack} on ${cluster}`;
+  const ofStackText = `of ${stack} on ${cluster}`;
   const isOver = report.drift === "none";
   const newest = entries.toSorted(compareNewest);
   const subject = isOver
-    ? `No drift ${about}${counts === "" ? "" : `: ${counts}`}`
-    : `Drift ${about}: ${newestText(newest)}`;
+    ? `No drift ${ofStackText}${counts === "" ? "" : `: ${counts}`}`
+    : `Drift ${ofStackText}: ${newestText(newest)}`;
   const isInSubject = !isOver && entries.length < 2;
   const body = [
     isOver ? "" : counts,

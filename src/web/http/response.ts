@@ -17,11 +17,11 @@ export function textResponse(status: number, text: string): HttpResponse {
 }
 
 /** Writes the status and headers of a response whose length is known. */
-export function writeHead(response: ServerResponse, answer: HttpResponse): void {
-  response.writeHead(answer.status, {
-    "Content-Type": answer.contentType,
-    "Content-Length": Buffer.byteLength(answer.body),
+export function writeHead(response: ServerResponse, reply: HttpResponse): void {
+  response.writeHead(reply.status, {
+    "Content-Type": reply.contentType,
+    "Content-Length": Buffer.byteLength(reply.body),
     ...COMMON_HEADERS,
-    ...answer.headers,
+    ...reply.headers,
   });
 }

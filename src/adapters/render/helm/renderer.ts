@@ -102,9 +102,13 @@ async function addValues(
   settings: HelmSettings,
 ): Promise<readonly string[]> {
   const paths: string[] = [];
-  for (const [index, written] of settings.valuesFiles.entries()) {
-    const base = written.startsWith("/") ? "." : folder;
-    const file = await tree.getFile(base, written.replace(/^\//, ""), `helm.valuesFiles[${index}]`);
+  for (const [index, configuredPath] of settings.valuesFiles.entries()) {
+    const base = configuredPath.startsWith("/") ? "." : folder;
+    const file = await tree.getFile(
+      base,
+      configuredPath.replace(/^\//, ""),
+      `helm.valuesFiles[${index}]`,
+    );
     const path = `values/${index}.yaml`;
     inputs.add(path, file, "decrypt");
     paths.push(path);
@@ -127,9 +131,9 @@ function splitByTemplate(
   const first = groupDocuments(whole.text);
   const second = secondText === undefined ? first : groupDocuments(secondText);
   return Array.from(first, ([template, text]) => {
-    const again = second.get(template) ?? "";
+    const secondRender = second.get(template) ?? "";
     const path = template === "" ? whole.path : pathOf(template);
-    return { ...whole, path, text, ...(again === text ? {} : { secondText: again }) };
+    return { ...whole, path, text, ...(secondRender === text ? {} : { secondText: secondRender }) };
   });
 }
 

@@ -116,13 +116,13 @@ async function planFiles(
   const { manifests, revision } = desired;
   const read = openManifestFiles(context, revision);
   const drifted = new Set(drifts.map(({ id }) => objectKey(id)));
-  const named = manifests.filter(({ id }) => drifted.has(objectKey(id)));
-  const inFile = groupBy(named, ({ location: place }) => place.file);
-  const hidden = context.source.privateValues;
+  const driftedManifests = manifests.filter(({ id }) => drifted.has(objectKey(id)));
+  const inFile = groupBy(driftedManifests, ({ location: place }) => place.file);
+  const privateValues = context.source.privateValues;
   const includesRights = context.setup.rules.proposesPermissions;
-  const { plain, built, refused } = classifyDrifts(drifts, named, {
+  const { plain, built, refused } = classifyDrifts(drifts, driftedManifests, {
     includesRights,
-    findPrivate: (drift) => drift.withheld ?? hidden.find(drift),
+    findPrivate: (drift) => drift.withheld ?? privateValues.find(drift),
   });
   const byFile = groupBy(plain.toReversed(), ({ file }) => file);
   const parts: Partial<Adoption<ProposedDrift>>[] = [{ refused }];

@@ -16,7 +16,7 @@ export class HistoryStore {
   readonly #onChange: (key: ObjectKey) => void;
   readonly #entries = new Map<ObjectKey, ObjectHistory>();
   /** The few entries with a fight, restarts, a finished Job or a backoff. */
-  readonly #withState = new Map<ObjectKey, ObjectHistory>();
+  readonly #nonTrivialEntries = new Map<ObjectKey, ObjectHistory>();
   #stored: StoredFights = EMPTY_STORED_STATE;
   #plannedAtMs = 0;
 
@@ -50,7 +50,7 @@ export class HistoryStore {
 
   /** Whether a rejected write is about to be retried, because a prune may have freed its port, name or quota, or a webhook may be repaired. */
   get isRetrying(): boolean {
-    return [...this.#withState.values()].some(
+    return [...this.#nonTrivialEntries.values()].some(
       ({ refused }) => refused?.attempts === 0 && refused.retryAtMs > this.#plannedAtMs,
     );
   }
@@ -64,7 +64,7 @@ export class HistoryStore {
     if (!put(this.#entries, key, entry)) return;
     const hasState =
       entry && (entry.fights.whole ?? entry.restarts.whole ?? entry.ended ?? entry.refused);
-    put(this.#withState, key, hasState && entry);
+    put(this.#nonTrivialEntries, key, hasState && entry);
     this.#onChange(key);
   }
 
@@ -115,7 +115,7 @@ export class HistoryStore {
     valueOf: (entry: ObjectHistory) => Value | undefined,
   ): ReadonlyMap<ObjectKey, Value> {
     const values = new Map<ObjectKey, Value>();
-    for (const [key, entry] of this.#withState) put(values, key, valueOf(entry));
+    for (const [key, entry] of this.#nonTrivialEntries) put(values, key, valueOf(entry));
     return values;
   }
 }

@@ -12,7 +12,7 @@ import { apiVersionOf, parseKind } from "../../../core/model/object/object-id.ts
 import type { SourceArgument } from "../../../ports/source-locator.ts";
 import { type CommandOf, DEFAULT_CONFIG } from "../../arguments/command.ts";
 import { invalid } from "../../arguments/problems.ts";
-import { configOf, describeAdHocStack } from "../../context/ad-hoc-stack.ts";
+import { buildAdHocConfig, describeAdHocStack } from "../../context/ad-hoc-stack.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import { renderJson } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
@@ -60,9 +60,9 @@ async function draftSource(
   command: Init & { readonly source: SourceArgument },
   commandContext: CommandContext,
 ): Promise<Parsed<Draft>> {
-  const typed = await describeAdHocStack(command, "committed", commandContext);
-  if (!typed.ok) return typed;
-  const { settings, located, context } = typed.value;
+  const adHocStack = await describeAdHocStack(command, "committed", commandContext);
+  if (!adHocStack.ok) return adHocStack;
+  const { settings, located, context } = adHocStack.value;
   const url = isRemoteUrl(located.url)
     ? located.url
     : relative(dirname(command.config), located.url) || ".";
@@ -97,7 +97,11 @@ async function listObjects(
   command: Init,
   commandContext: CommandContext,
 ): Promise<Parsed<Found>> {
-  const config = await configOf({ name: "stack", source: { url: "." } }, command, commandContext);
+  const config = await buildAdHocConfig(
+    { name: "stack", source: { url: "." } },
+    command,
+    commandContext,
+  );
   if (!config.ok) return config;
   const inspector = await commandContext.inspect(config.value);
   const { cluster } = inspector;

@@ -26,14 +26,14 @@ export interface FollowedPath {
  */
 export function followPath(value: Json, path: FieldPath): FollowedPath {
   const steps: Step[] = [];
-  let here = value;
+  let current = value;
   for (const [depth, element] of path.entries()) {
-    const step = stepOf(here, element);
-    if (step === undefined) return { steps, value: here, unresolved: path.slice(depth) };
+    const step = stepOf(current, element);
+    if (step === undefined) return { steps, value: current, unresolved: path.slice(depth) };
     steps.push(step);
-    here = valueAt(here, step) ?? null;
+    current = valueAt(current, step) ?? null;
   }
-  return { steps, value: here, unresolved: [] };
+  return { steps, value: current, unresolved: [] };
 }
 
 function stepOf(container: Json, element: PathElement): Step | undefined {

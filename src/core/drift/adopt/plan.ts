@@ -31,15 +31,15 @@ export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<
   const files = new Map<string, string>();
   const edited = new Map<D, AdoptedDrift<D>>();
   const refused = new Map<D, UnadoptedDrift<D>>();
-  for (const [file, ofFile] of byFile) {
-    const first = readFile(file, request.files.get(file));
-    if (typeof first === "string") {
-      for (const each of ofFile) refused.set(each.drift, refuse(each, first));
+  for (const [file, fileEdits] of byFile) {
+    const original = readFile(file, request.files.get(file));
+    if (typeof original === "string") {
+      for (const each of fileEdits) refused.set(each.drift, refuse(each, original));
       continue;
     }
-    const done = editDriftsInFile(file, first, ofFile, request.budget);
-    if (done.text !== first.text) files.set(file, done.text);
-    for (const result of done.results) {
+    const editedFile = editDriftsInFile(file, original, fileEdits, request.budget);
+    if (editedFile.text !== original.text) files.set(file, editedFile.text);
+    for (const result of editedFile.results) {
       if ("reason" in result) refused.set(result.drift, result);
       else edited.set(result.drift, result);
     }
@@ -108,11 +108,11 @@ function readFile(path: string, text: string | undefined): ParsedTextFile | Unad
 
 function editDriftsInFile<D extends AdoptableDrift>(
   file: string,
-  first: ParsedTextFile,
+  original: ParsedTextFile,
   driftEdits: readonly DriftEdit<D>[],
   shared: ParseBudget | undefined,
 ): { readonly text: string; readonly results: readonly (AdoptedDrift<D> | UnadoptedDrift<D>)[] } {
-  const byName = groupBy(first.manifests, ({ id }) => nameOf(id));
+  const byName = groupBy(original.manifests, ({ id }) => nameOf(id));
   const located = driftEdits.map((each) => ({
     each,
     location: locationOf(each.manifest.id, byName),
@@ -122,7 +122,7 @@ function editDriftsInFile<D extends AdoptableDrift>(
   );
   const allowance = Math.min(PARSE_BUDGET_MAX, shared?.remaining ?? PARSE_BUDGET_MAX);
   const budget = { remaining: allowance };
-  const { text, outcomes } = editParts(file, first, { edits, budget });
+  const { text, outcomes } = editParts(file, original, { edits, budget });
   if (shared !== undefined) shared.remaining -= allowance - budget.remaining;
   const unresolved = [...outcomes];
   const results = located.map(({ each, location: place }) => {

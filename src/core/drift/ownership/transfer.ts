@@ -80,14 +80,14 @@ export interface TransferPlan {
 export function planTransfer(input: TransferInput): TransferPlan {
   const { entries, undecodable } = readManagerEntries(input.live);
   const own = entries.find((entry) => isOwnEntry(entry, input.manager));
-  const [doable, skipped] = partitionMoves(input, entries);
+  const [possibleMoves, skipped] = partitionMoves(input, entries);
   // An unparsable entry may be Lockstep's own, and adding a second one would replace it.
   const isBlocked = entries.length === 0 || (own === undefined && undecodable > 0);
   if (isBlocked) return { patch: [], skipped: input.moves };
 
-  const remainders = remaindersOf(entries, pathsByIdentity(doable), input.live);
+  const remainders = remaindersOf(entries, pathsByIdentity(possibleMoves), input.live);
   const gained = unionAll([input.claims ?? EMPTY_SET, ...remainders.map((each) => each.gained)]);
-  const ownRaw = changeOwn(own, gained, input);
+  const ownRaw = updatedOwnEntry(own, gained, input);
   if (ownRaw === undefined) return { patch: [], skipped };
   const list = replaceEntries(input.live, [...remainders, { raw: own?.raw, changed: ownRaw }]);
   return {
@@ -134,7 +134,7 @@ function versionOfOwn(own: ManagerEntry | undefined, { apiVersion, live }: Trans
 }
 
 /** Lockstep's entry after the transfer, or `undefined` if it does not change. */
-function changeOwn(
+function updatedOwnEntry(
   own: ManagerEntry | undefined,
   gained: FieldSet,
   input: TransferInput,

@@ -17,6 +17,8 @@ export function withPlaceholders(
 ): Parsed<Variables | undefined> {
   if (!variables.ok || variables.value === undefined) return variables;
   const { values, secretNames } = variables.value;
-  const hidden = Object.fromEntries(secretNames.map((name) => [name, placeholderOf(digest(name))]));
-  return { ok: true, value: { ...variables.value, values: { ...values, ...hidden } } };
+  const placeholders = Object.fromEntries(
+    secretNames.map((name) => [name, placeholderOf(digest(name))]),
+  );
+  return { ok: true, value: { ...variables.value, values: { ...values, ...placeholders } } };
 }

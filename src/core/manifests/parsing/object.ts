@@ -245,9 +245,9 @@ function correctKeys(value: JsonObject): CorrectedObject {
     }),
   );
   if (typos.size === 0) return { value, typos };
-  const meant = new Map([...typos].map(([correct, typo]) => [typo, correct]));
+  const correctKeyByTypo = new Map([...typos].map(([correct, typo]) => [typo, correct]));
   const corrected = Object.entries(value).map(
-    ([key, own]) => [meant.get(key) ?? key, own] as const,
+    ([key, own]) => [correctKeyByTypo.get(key) ?? key, own] as const,
   );
   return { value: Object.fromEntries(corrected), typos };
 }

@@ -23,12 +23,12 @@ export function isJsonList(value: unknown): value is readonly Json[] {
  * The value at `steps`, or `undefined` if a step is missing. Inherited properties count as missing.
  */
 export function valueAt(value: Json | undefined, ...steps: readonly Step[]): Json | undefined {
-  let here: Json | undefined = value;
+  let current: Json | undefined = value;
   for (let depth = 0; depth < steps.length; depth += 1) {
-    here = childOf(here, steps[depth] ?? "");
-    if (here === undefined) return undefined;
+    current = childOf(current, steps[depth] ?? "");
+    if (current === undefined) return undefined;
   }
-  return here;
+  return current;
 }
 
 export function objectAt(

@@ -21,7 +21,7 @@ export const MEMBER_PATH = metadataPath("labels", CONTROL_KEYS.partOf);
  */
 export function isMember(
   live: JsonObject,
-  of: {
+  identity: {
     readonly applySetId: string;
     readonly earlierSets: ReadonlySet<string>;
     readonly manager: string;
@@ -29,8 +29,8 @@ export function isMember(
   },
 ): boolean {
   const set = labelOf(live, CONTROL_KEYS.partOf) ?? "";
-  if (set !== of.applySetId && !of.earlierSets.has(set)) return false;
-  const names = [of.manager, ...of.renamedFrom];
+  if (set !== identity.applySetId && !identity.earlierSets.has(set)) return false;
+  const names = [identity.manager, ...identity.renamedFrom];
   return readEntriesOf(live, names).some(
     (entry) => names.some((name) => isOwnEntry(entry, name)) && hasPath(entry.fields, MEMBER_PATH),
   );

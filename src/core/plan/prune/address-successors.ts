@@ -50,7 +50,7 @@ function isRejectedService({ ref, error, blockers, mode }: ObjectPlan): boolean 
 }
 
 /** Leaves out the live references whose removal waits for the orphan's successor. */
-export function withoutMovingDependents(
+export function withoutDependentsAwaitingSuccessor(
   dependents: Dependents,
   successors: ReadonlyMap<ObjectKey, ObjectKey>,
   context: PlanContext,

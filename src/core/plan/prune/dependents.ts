@@ -184,7 +184,10 @@ function selectLive(key: ObjectKey, { snapshot }: PlanContext): LiveObject | und
  * Leaves out the order that these orphans ask for, but not their references. An orphan that pods hold cannot go first, and
  * those pods may belong to an orphan that is ordered after it.
  */
-export function withoutOrderOf(keys: ReadonlySet<ObjectKey>, dependents: Dependents): Dependents {
+export function withoutOrderingEdgesOf(
+  keys: ReadonlySet<ObjectKey>,
+  dependents: Dependents,
+): Dependents {
   if (keys.size === 0) return dependents;
   return new Map(
     [...dependents].map(([target, all]) => [

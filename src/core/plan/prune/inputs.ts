@@ -5,13 +5,13 @@ import { type PlanContext, type Queried, withoutQueries } from "../context/plan-
 import { findHookHold } from "../hooks/cleanup.ts";
 import type { ObjectPlan, Query } from "../model/plan.ts";
 import { findMissingConfirmation } from "../policy/confirmation.ts";
-import { findAddressSuccessors, withoutMovingDependents } from "./address-successors.ts";
+import { findAddressSuccessors, withoutDependentsAwaitingSuccessor } from "./address-successors.ts";
 import { findCycleBreakers, findOrphanCycles } from "./cycles.ts";
 import {
   findLiveDependents,
   type Orphan,
   waitForFinalizers,
-  withoutOrderOf,
+  withoutOrderingEdgesOf,
 } from "./dependents.ts";
 import { findUnreadySuccessor } from "./handover.ts";
 import { explainPruneLimit } from "./limit.ts";
@@ -46,7 +46,11 @@ export function buildPruneInputs(
   const prunable = orphans.filter(({ keep }) => keep === undefined);
   const { value: successors, queries } = findAddressSuccessors(prunable, context);
   const waitsFor = waitForFinalizers(
-    withoutMovingDependents(withoutOrderOf(inUse, dependents.of), successors, context),
+    withoutDependentsAwaitingSuccessor(
+      withoutOrderingEdgesOf(inUse, dependents.of),
+      successors,
+      context,
+    ),
     prunable,
   );
   const waiting = once(() => findHeldBehind(context, byKey.keys()));

@@ -29,8 +29,11 @@ export function restartsPods(
   const acknowledge = seen.snapshot.dryRuns.get(preflightKey(key, step.desiredHash));
   if (acknowledge?.kind !== "accepted") return undefined;
   const isReverted = revertedPaths.some((path) => path.startsWith("/spec/template"));
-  const [now, then] = [podTemplateOf(live) ?? null, podTemplateOf(acknowledge.object) ?? null];
-  return isReplacing && (isReverted || !isJsonEqual(now, then));
+  const [templateBefore, templateAfter] = [
+    podTemplateOf(live) ?? null,
+    podTemplateOf(acknowledge.object) ?? null,
+  ];
+  return isReplacing && (isReverted || !isJsonEqual(templateBefore, templateAfter));
 }
 
 /** The parts of a write that determine the object's settings afterwards. */

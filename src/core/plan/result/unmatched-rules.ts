@@ -73,9 +73,9 @@ function selectMatches(key: ObjectKey, { states, snapshot }: PlanContext): Match
   if (item === undefined) return undefined;
   const matches = snapshot.memos.call(listRules, snapshot.rules).map((rule) => {
     if (!appliesTo(rule, item.manifest.id)) return undefined;
-    const wanted = escapedSegments(rule.path);
+    const segments = escapedSegments(rule.path);
     return (
-      hasMatchingPath(item.manifest.body, wanted) || hasMatchingPath(item.live ?? null, wanted)
+      hasMatchingPath(item.manifest.body, segments) || hasMatchingPath(item.live ?? null, segments)
     );
   });
   return matches.some((each) => each !== undefined) ? matches : undefined;
@@ -92,8 +92,14 @@ function warnAboutRules(
       return [{ where, what: "has no effect: no object in the stack matches its kinds and names" }];
     }
     if (concerned.some(([, matches]) => matches[index] === true)) return [];
-    const of = concerned.length === 1 ? first : `${first} and ${concerned.length - 1} more`;
-    return [{ where, what: `has no effect now: neither Git nor the cluster has ${path} on ${of}` }];
+    const objectsText =
+      concerned.length === 1 ? first : `${first} and ${concerned.length - 1} more`;
+    return [
+      {
+        where,
+        what: `has no effect now: neither Git nor the cluster has ${path} on ${objectsText}`,
+      },
+    ];
   });
 }
 
@@ -105,14 +111,15 @@ function appliesTo({ kinds, names }: PathRule, id: ObjectId): boolean {
 }
 
 /** Whether the body has a path that matches the pattern. Any item of a list matches. */
-function hasMatchingPath(here: Json, [segment, ...rest]: readonly string[]): boolean {
+function hasMatchingPath(value: Json, [segment, ...rest]: readonly string[]): boolean {
   if (segment === undefined) return true;
-  if (isJsonList(here)) {
-    return rest.length === 0 ? here.length > 0 : here.some((item) => hasMatchingPath(item, rest));
+  if (isJsonList(value)) {
+    return rest.length === 0 ? value.length > 0 : value.some((item) => hasMatchingPath(item, rest));
   }
-  if (!isJsonObject(here)) return false;
-  return Object.keys(here).some(
+  if (!isJsonObject(value)) return false;
+  return Object.keys(value).some(
     (key) =>
-      matchesSegment(segment, escapePathComponent(key)) && hasMatchingPath(here[key] ?? null, rest),
+      matchesSegment(segment, escapePathComponent(key)) &&
+      hasMatchingPath(value[key] ?? null, rest),
   );
 }

@@ -56,7 +56,7 @@ export function findClaimsHold(item: ObjectState, context: PlanContext): WriteEr
   const related = resolveEndpoint(context, item.manifest.id).rollout?.related;
   const mismatches =
     related === undefined
-      ? changed.flatMap((each) => presumeMismatches(live, each))
+      ? changed.flatMap((each) => inferMismatchesFromTemplate(live, each))
       : findMismatches(live, claimTemplatesOf(wanted.expected), { related, context }).filter(
           ({ remedy }) => remedy !== "delete",
         );
@@ -106,10 +106,10 @@ export function canKeepPods({ live, wanted }: ObjectState): boolean {
   return (
     before.length > 0 &&
     isJsonEqual(before, after) &&
-    Object.entries(IDENTITY).every(([field, usual]) =>
+    Object.entries(IDENTITY).every(([field, defaultValue]) =>
       isJsonEqual(
-        valueAt(live, "spec", field) ?? usual,
-        valueAt(wanted.expected, "spec", field) ?? usual,
+        valueAt(live, "spec", field) ?? defaultValue,
+        valueAt(wanted.expected, "spec", field) ?? defaultValue,
       ),
     )
   );
@@ -121,8 +121,8 @@ export function replaceCommand(set: JsonObject): string {
   return `kubectl delete statefulset ${name} -n ${namespace} --cascade=orphan`;
 }
 
-function findTemplate(set: JsonObject, like: Json): Json | undefined {
-  return claimTemplatesOf(set).find((each) => claimNameOf(each) === claimNameOf(like));
+function findTemplate(set: JsonObject, template: Json): Json | undefined {
+  return claimTemplatesOf(set).find((each) => claimNameOf(each) === claimNameOf(template));
 }
 
 /** A claim that Git defines itself is not judged by a template. */
@@ -143,23 +143,23 @@ function findMismatches(
   );
 }
 
-function presumeMismatches(
+function inferMismatchesFromTemplate(
   set: JsonObject,
   { template, ...difference }: Difference & { readonly template: Json },
 ): readonly Mismatch[] {
   const { start, count } = ordinalsOf(set);
   const remedy = difference.size === undefined ? "none" : "grow";
-  return Array.from({ length: Math.min(count, PRESUMED_MAX) }, (_, index) => {
+  return Array.from({ length: Math.min(count, INFERRED_CLAIMS_MAX) }, (_, index) => {
     const pod = `${idOf(set).name}-${start + index}`;
     return { ...difference, claim: `${claimNameOf(template)}-${pod}`, pod, remedy };
   });
 }
 
-const PRESUMED_MAX = 1_000;
+const INFERRED_CLAIMS_MAX = 1_000;
 
 /** A request is a minimum, and claims are often grown beyond it. A larger claim differs only if Git has just lowered the request. */
 function compare(claim: Json, template: Json, before: Json | undefined): Difference | undefined {
-  const fixed = compareFixed(claim, template);
+  const fixed = compareImmutableFields(claim, template);
   if (fixed !== undefined) return { text: `${fixed}, which cannot be changed` };
   const [have, want, earlier] = [claim, template, before].map((each) =>
     parseQuantity(valueAt(each, ...SIZE)),
@@ -182,7 +182,7 @@ function sizeOf(claim: Json): string {
  * Compares the immutable fields. A template without a storage class accepts any, because a claim
  * gets the class that is the default when it is created.
  */
-function compareFixed(claim: Json, template: Json): string | undefined {
+function compareImmutableFields(claim: Json, template: Json): string | undefined {
   const className = textAt(template, "spec", "storageClassName");
   if (className !== undefined && className !== classOf(claim)) {
     return `storage class "${classOf(claim)}", but Git says "${className}"`;

@@ -138,7 +138,7 @@ function summarizeStack(
   const present = [...drift, ...findUncheckedDrift(record)];
   const standing = findStillContested(record.previous.drift, present, record.fights);
   const refused = record.plan.active.flatMap((each) => errorsOf(each, record));
-  const refusals = withDenials([...record.refusals, ...refused], record.plan.active).map(
+  const refusals = withPermissionErrors([...record.refusals, ...refused], record.plan.active).map(
     maskMessage,
   );
   const status: StackStatus = {
@@ -203,13 +203,13 @@ function summarizeOrphan(orphan: OrphanPlan, record: PassResult): OrphanStatus {
   const result = record.results.get(id);
   if (result?.kind !== "refused") {
     const writes = describeWrites(orphan, record);
-    const asked = confirm === undefined ? {} : { confirm };
+    const confirmation = confirm === undefined ? {} : { confirm };
     return {
       id,
       action,
       ...writes,
       reason,
-      ...asked,
+      ...confirmation,
       ...mode,
       ...hook,
       ...loss,
@@ -391,7 +391,7 @@ function actionOfContested({ isPreview, suspension }: PassResult): PlannedDrift[
  * Adds an error for each missing permission that holds an object. It names the RBAC rule, and is
  * reported once however many objects it holds.
  */
-function withDenials(
+function withPermissionErrors(
   refusals: readonly ErrorStatus[],
   plans: readonly ObjectPlan[],
 ): readonly ErrorStatus[] {
@@ -428,11 +428,11 @@ function hasNothingToDo(plan: ObjectPlan, record: PassResult): boolean {
 
 /** Keeps the unresolved drift of objects that this pass could not check. */
 function findUncheckedDrift({ plan, previous }: PassResult): readonly DriftStatus[] {
-  const unsettled = new Set<string>(
+  const uncheckedIds = new Set<string>(
     plan.active.flatMap((each) => (each.isDriftUnknown ? [objectKey(each.ref.id)] : [])),
   );
-  if (unsettled.size === 0) return [];
-  return previous.drift.filter((each) => unsettled.has(each.id) && !isResolved(each));
+  if (uncheckedIds.size === 0) return [];
+  return previous.drift.filter((each) => uncheckedIds.has(each.id) && !isResolved(each));
 }
 
 const RESTARTS_MAX = 20;

@@ -72,8 +72,8 @@ export function findUnenforcedFights({
     ...active
       .filter(({ unenforced }) => unenforced.size > 0)
       .map(({ ref, unenforced }) => [objectKey(ref.id), unenforced] as const),
-    ...orphans.map(({ ref }) => [objectKey(ref.id), DROPPED] as const),
+    ...orphans.map(({ ref }) => [objectKey(ref.id), REMOVED_FROM_GIT] as const),
   ]);
 }
 
-const DROPPED: UnenforcedPaths = new Map([["", "removed from Git"]]);
+const REMOVED_FROM_GIT: UnenforcedPaths = new Map([["", "removed from Git"]]);

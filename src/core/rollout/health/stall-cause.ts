@@ -85,7 +85,7 @@ function creationFailureOf(body: JsonObject | undefined): StallCause | undefined
   return causeOf(conditionOf(body, "ReplicaFailure"), "", "ReplicaFailure");
 }
 
-function causeOf(condition: Json | undefined, pod: string, usualReason: string): StallCause {
-  const reason = textAt(condition, "reason") ?? usualReason;
+function causeOf(condition: Json | undefined, pod: string, defaultReason: string): StallCause {
+  const reason = textAt(condition, "reason") ?? defaultReason;
   return { pod, reason, message: textAt(condition, "message") ?? "" };
 }

@@ -21,11 +21,13 @@ export function findPodSpecs(
   { id, body }: { readonly id: ObjectId; readonly body: JsonObject },
   templates: PodTemplates,
 ): readonly JsonObject[] {
-  const usual =
+  const standardSpecs =
     id.group === "" && id.kind === "Pod" ? [objectAt(body, "spec")] : findUsualSpecs(body);
   const templatePath = templates.get(kindKey(id));
   const specs =
-    templatePath === undefined ? usual : [...usual, objectAt(body, ...templatePath, "spec")];
+    templatePath === undefined
+      ? standardSpecs
+      : [...standardSpecs, objectAt(body, ...templatePath, "spec")];
   return [...new Set(specs.filter(isJsonObject))];
 }
 

@@ -31,7 +31,7 @@ export function withChange(value: Json, change: TextChange): Json {
 
 function changedAt(value: Json | undefined, steps: readonly Step[], change: TextChange): Json {
   const [step, ...rest] = steps;
-  if (step === undefined) return ownChange(value, change);
+  if (step === undefined) return applyToValue(value, change);
   if (typeof step === "string") {
     const map = isJsonObject(value) ? value : {};
     if (rest.length === 0 && change.kind === "remove") {
@@ -43,10 +43,10 @@ function changedAt(value: Json | undefined, steps: readonly Step[], change: Text
   if (rest.length > 0) return list.with(step, changedAt(list[step], rest, change));
   if (change.kind === "remove") return list.toSpliced(step, 1);
   if (change.kind === "insert") return list.toSpliced(step, 0, change.value);
-  return list.toSpliced(step, 1, ownChange(list[step], change));
+  return list.toSpliced(step, 1, applyToValue(list[step], change));
 }
 
-function ownChange(value: Json | undefined, change: TextChange): Json {
+function applyToValue(value: Json | undefined, change: TextChange): Json {
   switch (change.kind) {
     case "set":
     case "insert":
@@ -76,12 +76,12 @@ export function withChanges(value: Json, changes: readonly TextChange[]): Json {
  * Adjusts the index of an append, so that several appends to one list do not overwrite each other.
  */
 function movedToEnd(change: TextChange, before: Json, now: Json): TextChange {
-  const above = change.steps.slice(0, -1);
+  const parentSteps = change.steps.slice(0, -1);
   const step = change.steps.at(-1);
-  const old = typeof step === "number" ? valueAt(before, ...above) : undefined;
-  const list = valueAt(now, ...above);
+  const old = typeof step === "number" ? valueAt(before, ...parentSteps) : undefined;
+  const list = valueAt(now, ...parentSteps);
   return isJsonList(old) && isJsonList(list) && step === old.length
-    ? { ...change, steps: [...above, list.length] }
+    ? { ...change, steps: [...parentSteps, list.length] }
     : change;
 }
 
@@ -126,10 +126,10 @@ function diffMaps(
 ): readonly TextChange[] {
   const changed = Object.entries(after).flatMap(([key, value]) => {
     const old = valueAt(before, key);
-    const here = [...steps, key];
+    const memberSteps = [...steps, key];
     return old === undefined
-      ? [{ kind: "set" as const, steps: here, value }]
-      : diffValues(old, value, here);
+      ? [{ kind: "set" as const, steps: memberSteps, value }]
+      : diffValues(old, value, memberSteps);
   });
   const removed = Object.keys(before)
     .filter((key) => !Object.hasOwn(after, key))

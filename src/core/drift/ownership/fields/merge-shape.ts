@@ -18,11 +18,11 @@ export interface MergeShape {
 
 /** The shape at a path, or `undefined` if no manager's set reveals it. */
 export function shapeBelow(shape: MergeShape, path: FieldPath): MergeShape | undefined {
-  let here: MergeShape | undefined = shape;
+  let current: MergeShape | undefined = shape;
   for (const element of path) {
-    here = element.kind === "field" ? here?.fields.get(element.name) : here?.item;
+    current = element.kind === "field" ? current?.fields.get(element.name) : current?.item;
   }
-  return here;
+  return current;
 }
 
 /** Infers the shape of an object from the field sets of all its managers. */

@@ -15,13 +15,13 @@ type Resolved = { readonly kind: "found"; readonly value: Json } | { readonly ki
  * counts as TCP. Any other omitted key matches any value, provided that only one item matches.
  */
 export function resolvePath(body: Json, path: FieldPath): Resolved {
-  let here: Json = body;
+  let current: Json = body;
   for (const element of path) {
-    const next = childAt(here, element);
+    const next = childAt(current, element);
     if (next === undefined) return { kind: "missing" };
-    here = next;
+    current = next;
   }
-  return { kind: "found", value: here };
+  return { kind: "found", value: current };
 }
 
 /**
@@ -29,12 +29,12 @@ export function resolvePath(body: Json, path: FieldPath): Resolved {
  * cannot contain the path: null, a scalar, or a list instead of a map.
  */
 export function setsPath(desired: JsonObject, path: FieldPath): boolean {
-  let here: Json = desired;
+  let current: Json = desired;
   for (const element of path) {
-    if (!canContain(here, element)) return true;
-    const next = childAt(here, element);
+    if (!canContain(current, element)) return true;
+    const next = childAt(current, element);
     if (next === undefined) return false;
-    here = next;
+    current = next;
   }
   return true;
 }

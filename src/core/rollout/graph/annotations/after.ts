@@ -17,7 +17,7 @@ import {
 } from "../model/object-set.ts";
 import { type AnnotationError, annotationProblem, readAnnotation } from "./annotation.ts";
 
-interface FoundAfter extends AnnotatedEdges {
+interface AfterEdges extends AnnotatedEdges {
   /** The dependent and target of each `@none` item. Other edges between them are disabled. */
   readonly off: readonly EdgeIds[];
 }
@@ -26,7 +26,7 @@ interface FoundAfter extends AnnotatedEdges {
  * Reads the edges of an object's `lockstep.dev/after`. A reference to the object itself is dropped
  * with a warning.
  */
-export function findAfterEdges(object: GraphObject, set: ObjectSet): FoundAfter {
+export function findAfterEdges(object: GraphObject, set: ObjectSet): AfterEdges {
   const { text, problems } = readAnnotation(object, CONTROL_KEYS.after);
   if (text === undefined) return { edges: [], off: [], problems, warnings: [] };
   const { items, errors } = parseAfter({
@@ -120,7 +120,7 @@ interface AfterItem {
 }
 
 /** The annotation's value, and the context for resolving its ids. */
-interface WrittenAfter {
+interface AfterAnnotation {
   readonly object: ObjectId;
   readonly value: string;
   readonly scopeOf: ScopeOf;
@@ -140,7 +140,7 @@ const GRAMMAR =
  * @returns The valid items in order, and an error for each invalid item and each target listed with
  * two gates.
  */
-export function parseAfter(written: WrittenAfter): {
+export function parseAfter(written: AfterAnnotation): {
   readonly items: readonly AfterItem[];
   readonly errors: readonly AnnotationError[];
 } {
@@ -162,7 +162,7 @@ export function parseAfter(written: WrittenAfter): {
   return { items: [...items.values()], errors };
 }
 
-function parseItem(text: string, written: WrittenAfter): AfterItem | AnnotationError {
+function parseItem(text: string, written: AfterAnnotation): AfterItem | AnnotationError {
   if (text === "") return { what: "has an empty item", expected: GRAMMAR };
   const at = text.lastIndexOf("@");
   const named = at < 0 ? text : text.slice(0, at);
@@ -203,7 +203,10 @@ function hasValidName({ group, namespace, name }: ObjectId): boolean {
 
 const DNS_NAME = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/;
 
-function inNamespace(id: ObjectId, { object, scopeOf }: WrittenAfter): ObjectId | AnnotationError {
+function inNamespace(
+  id: ObjectId,
+  { object, scopeOf }: AfterAnnotation,
+): ObjectId | AnnotationError {
   const scope = scopeOf(id);
   if (id.namespace !== "") {
     if (scope !== "cluster") return id;

@@ -131,10 +131,10 @@ function hasOwnEntry({ entry, entries }: Field, kind: string): boolean {
 
 /** The target's kind and group. Those in the reference override the association's default. */
 function kindOf({ entry, entries, value: { value } }: Field): Pick<ObjectId, "kind" | "group"> {
-  const usual = parseKind(entry.target);
-  if (entry.selector !== "any") return usual;
+  const defaultKind = parseKind(entry.target);
+  if (entry.selector !== "any") return defaultKind;
   const written = textAt(value, "kind") ?? "";
-  const kind = written === "" ? usual.kind : written;
+  const kind = written === "" ? defaultKind.kind : written;
   const apiVersion = textAt(value, "apiVersion") ?? "";
   if (apiVersion !== "") return { kind, group: groupOf(apiVersion) };
   const listed = [entry, ...entries].find(
