@@ -19,7 +19,7 @@ export type Check<Hold> =
     };
 
 /** One reason to hold an apply or a prune. It returns the reads that it needs, and `runRules` requests them. */
-export type Rule<Subject, Hold> = (subject: Subject) => Check<Hold>;
+type Rule<Subject, Hold> = (subject: Subject) => Check<Hold>;
 
 export interface RuleList<Subject, Hold> {
   /** The results after which the remaining rules are not run. */

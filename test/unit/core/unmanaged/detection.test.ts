@@ -38,7 +38,7 @@ function lines(
 }
 
 const REPLICAS = ["pattern /spec/replicas by ignore"];
-const SCALED = ["place /spec/replicas by controller"];
+const SCALED = ["path /spec/replicas by controller"];
 
 describe("findUnmanagedPaths", () => {
   test.each([
@@ -63,8 +63,8 @@ describe("findUnmanagedPaths", () => {
     const ignore = [rule({ path: "/spec/items/*", manager })];
     expect(lines({ ignore }, [tool, other, status])).toEqual([
       "member /spec/items/[name=a] by ignore",
-      "place /spec/items/[name=a]/name by ignore",
-      "place /spec/items/[name=a]/value by ignore",
+      "path /spec/items/[name=a]/name by ignore",
+      "path /spec/items/[name=a]/value by ignore",
     ]);
   });
 
