@@ -138,8 +138,9 @@ function findBehindSameService(
   const plans = context.snapshot.memos
     .call(findSelected, body, wanted)
     .flatMap((each) => context.decided.get(objectKey(each.id)) ?? []);
-  if (commit === undefined || plans.every((plan) => canServe(plan, context)))
+  if (commit === undefined || plans.every((plan) => canServe(plan, context))) {
     return withoutQueries([]);
+  }
   const { value: earlier, queries } = findEarlierManifest(
     { id, apiVersion: "v1" },
     commit,
