@@ -2,11 +2,11 @@ import { describe, expect, test } from "vitest";
 import {
   findUnmanagedPaths,
   type UnmanagedPathInputs,
-} from "../../../../src/core/drift/unmanaged/detection.ts";
-import type { IgnoreRule } from "../../../../src/core/drift/unmanaged/unmanaged-path.ts";
-import { objectKey } from "../../../../src/core/model/object/object-id.ts";
-import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
-import { idFrom, yaml } from "../../../support/plan/graph-builders.ts";
+} from "../../../../../src/core/drift/unmanaged/detection.ts";
+import type { IgnoreRule } from "../../../../../src/core/drift/unmanaged/unmanaged-path.ts";
+import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
+import { managed, rawEntry } from "../../../../support/ownership/managed-object.ts";
+import { idFrom, yaml } from "../../../../support/plan/graph-builders.ts";
 
 const ID = idFrom("Deployment.apps/shop/web");
 const BODY = yaml("spec: {replicas: 2, args: [a]}");

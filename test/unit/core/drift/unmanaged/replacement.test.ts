@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { parseFieldSet } from "../../../../src/core/drift/ownership/fields/fields-v1.ts";
-import { shapeOf } from "../../../../src/core/drift/ownership/fields/merge-shape.ts";
-import { formatPath } from "../../../../src/core/drift/ownership/fields/path.ts";
-import { replaceUnmanaged } from "../../../../src/core/drift/unmanaged/replacement.ts";
-import type { UnmanagedPath } from "../../../../src/core/drift/unmanaged/unmanaged-path.ts";
-import { yaml } from "../../../support/plan/graph-builders.ts";
+import { parseFieldSet } from "../../../../../src/core/drift/ownership/fields/fields-v1.ts";
+import { shapeOf } from "../../../../../src/core/drift/ownership/fields/merge-shape.ts";
+import { formatPath } from "../../../../../src/core/drift/ownership/fields/path.ts";
+import { replaceUnmanaged } from "../../../../../src/core/drift/unmanaged/replacement.ts";
+import type { UnmanagedPath } from "../../../../../src/core/drift/unmanaged/unmanaged-path.ts";
+import { yaml } from "../../../../support/plan/graph-builders.ts";
 
 function pattern(path: string, kind: UnmanagedPath["kind"] = "pattern"): UnmanagedPath {
   return { kind, path, by: "ignore", holder: "" };

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { indexAutoscalers } from "../../../../src/core/drift/unmanaged/autoscalers.ts";
-import { yaml } from "../../../support/plan/graph-builders.ts";
+import { indexAutoscalers } from "../../../../../src/core/drift/unmanaged/autoscalers.ts";
+import { yaml } from "../../../../support/plan/graph-builders.ts";
 
 const HPA = "apiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler";
 const KEDA = "apiVersion: keda.sh/v1alpha1\nkind: ScaledObject";
