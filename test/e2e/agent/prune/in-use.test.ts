@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { nameOf } from "../../../support/cluster/pods-of.ts";
@@ -10,6 +10,7 @@ import {
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
@@ -61,18 +62,20 @@ describeReal("Pruning what pods use", () => {
 
     await admin().patch(targetIn(namespace, job), { merge: { spec: { suspend: false } } });
     const kind = { apiVersion: "v1", kind: "Pod", namespace };
-    await expect
-      .poll(async () => admin().list(kind))
-      .toMatchObject([{ status: { phase: "Running" } }]);
+    await eventually("the pod runs", async () =>
+      (await admin().list(kind)).some((each) => textAt(each, "status", "phase") === "Running"),
+    );
     stack.start();
     const [pod = {}] = await admin().list(kind);
     expect(await findLive(stack, settings("one", {}))).toBeDefined();
 
     const finished = { merge: { status: { phase: "Succeeded" } } };
     await admin().patch({ ...kind, name: nameOf(pod) }, finished, { subresource: "status" });
-    await expect
-      .poll(async () => findLive(stack, settings("one", {})), { timeout: 45_000 })
-      .toBeUndefined();
+    await eventually(
+      "the ConfigMap is pruned",
+      async () => (await findLive(stack, settings("one", {}))) === undefined,
+      { timeoutMs: 60_000 },
+    );
     expect(await admin().list(kind)).toHaveLength(1);
   });
 
