@@ -40,7 +40,7 @@ describeReal("Secrets named by custom resources", () => {
     expect(
       await findConsumers(stack.stack, { group: "", kind: "Secret", namespace, name: "portal" }),
     ).toMatchObject({
-      answer: {
+      consumers: {
         consumers: [
           {
             id: idIn(namespace, gateway),
