@@ -7,7 +7,7 @@ import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { Mode } from "../../../core/model/base/mode.ts";
 import { type JsonObject, objectAt, textAt } from "../../../core/model/object/json.ts";
-import { isBuiltInKind } from "../../../core/model/object/kind-family.ts";
+import { isBuiltInKind, POD_CONTROLLERS } from "../../../core/model/object/kind-family.ts";
 import {
   apiVersionOf,
   groupOf,
@@ -38,7 +38,6 @@ import {
   templateOf,
 } from "../../../core/rollout/restart/rules.ts";
 import { findConfigSources, findOperatorSources } from "../../../core/rollout/restart/sources.ts";
-import { POD_CONTROLLERS } from "../../reconcile/planning/pod-users.ts";
 import { kindKeyOf } from "../../runtime/selections.ts";
 import { inputsSecretId } from "../../source/input-history.ts";
 import type { StackOrphans } from "./orphans.ts";

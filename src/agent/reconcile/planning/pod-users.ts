@@ -1,5 +1,6 @@
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
+import { POD_CONTROLLERS } from "../../../core/model/object/kind-family.ts";
 import { isTerminating, uidOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type { Plan } from "../../../core/plan/model/plan.ts";
@@ -8,20 +9,7 @@ import { POD_USE_RECHECK_MS } from "../../../core/plan/prune/pod-use.ts";
 import { isFinished } from "../../../core/rollout/pods/owned.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { Watches } from "../../cache/watches.ts";
-import { type KindAtVersion, podSelection, scopeOfKey } from "../../runtime/selections.ts";
-
-/**
- * The kinds that create pods. Of several that use an orphan, the status names the first in this
- * order.
- */
-export const POD_CONTROLLERS: readonly KindAtVersion[] = [
-  { apiVersion: "apps/v1", kind: "Deployment" },
-  { apiVersion: "apps/v1", kind: "ReplicaSet" },
-  { apiVersion: "apps/v1", kind: "StatefulSet" },
-  { apiVersion: "apps/v1", kind: "DaemonSet" },
-  { apiVersion: "batch/v1", kind: "CronJob" },
-  { apiVersion: "batch/v1", kind: "Job" },
-];
+import { podSelection, scopeOfKey } from "../../runtime/selections.ts";
 
 /** The pods of a namespace, then those of their controllers that we may list. */
 export async function listPodsAndControllers(

@@ -21,6 +21,18 @@ const WORKLOADS: ReadonlyMap<string, WorkloadFamily> = new Map(FAMILIES);
 export const WORKLOAD_KINDS: readonly string[] = [...WORKLOADS.keys()];
 
 /**
+ * The workload kinds that are listed before a prune, to find those whose next pod would use the
+ * orphan. If several do, the status names the first in this order.
+ */
+export const POD_CONTROLLERS = [
+  ...["Deployment", "ReplicaSet", "StatefulSet", "DaemonSet"].map((kind) => ({
+    apiVersion: "apps/v1",
+    kind,
+  })),
+  ...["CronJob", "Job"].map((kind) => ({ apiVersion: "batch/v1", kind })),
+] as const;
+
+/**
  * The workload family of an object, or `undefined` for other kinds. It depends on group and kind,
  * because `spec.template` of a custom resource need not be a pod template.
  */

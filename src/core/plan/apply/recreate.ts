@@ -121,14 +121,3 @@ function describeChangedFields(
   );
   return changed.length === 0 ? [] : [`Git changed ${changed.map((n) => `spec.${n}`).join(", ")}`];
 }
-
-/**
- * Explains that the object was not recreated, because the API server would reject its replacement.
- */
-export function explainRejectedReplacement(
-  error: WriteError,
-  { message, retry }: Extract<ProbeResult, { kind: "impossible" }>,
-): WriteError {
-  const kept = `it was not recreated, because the replacement would be rejected: ${message}`;
-  return { ...error, retry, message: `${error.message}; ${kept}`, isReplacementRejected: true };
-}

@@ -1,5 +1,5 @@
 import { isDenial } from "../../config/access/denial.ts";
-import { textAt } from "../../model/object/json.ts";
+import { type JsonObject, textAt } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import {
   type ObjectId,
@@ -18,12 +18,12 @@ import { isTreatedAsExternal, type ObjectState } from "../desired/object-state.t
 import { isBookkeeping, type ObjectPlan, type Query } from "../model/plan.ts";
 import { type FoundDependents, type Snapshot } from "../model/snapshot.ts";
 import { findLockstepEdgesTo } from "./live-edges.ts";
-import { type PlanContext, requestQuery } from "./plan-context.ts";
+import { type PlanContext } from "./plan-context.ts";
 import { isUnlistedKind } from "./unlisted-kind.ts";
 
 /**
- * One end of an edge, with the decisions of this plan so far. If the object exists but its rollout
- * status is missing, this requests the status and reports the object as unreadable.
+ * One end of an edge, with the decisions of this plan so far. An object that exists without a
+ * rollout status is reported as unreadable; `findStatusQueries` returns the read that it lacks.
  */
 export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoint {
   const key = objectKey(id);
@@ -86,30 +86,41 @@ function resolveRolloutStatus(context: PlanContext, key: ObjectKey): ObservedEnd
   if (seen?.kind === "unreadable" && isDenial(seen.reason)) {
     return { observation: "unreadable", rollout: undefined, missingPermission: seen.reason };
   }
-  const observation = seen?.kind ?? resolveListedDependent(context, key);
+  const observation = seen?.kind ?? (findListedDependent(context, key) ? "unreadable" : "absent");
   if (observation !== "present") return { observation, rollout: undefined };
   const rollout = context.snapshot.rollouts.get(key);
-  const item = context.states.get(key);
-  // An object that was only read by name, as before a take-over, has no rollout status yet.
-  if (rollout === undefined && item !== undefined) {
-    requestQuery(context, { type: "rollout", ref: item.ref });
-  }
   return { observation: rollout === undefined ? "unreadable" : observation, rollout };
 }
 
 /**
- * An object that only a cluster-wide list has shown exists, but counts as unreadable until its
- * rollout status is read.
+ * Queries for those of these objects that exist but have no rollout status yet: they were only read
+ * by name, as before a take-over, or only found by a cluster-wide list.
  */
-function resolveListedDependent(context: PlanContext, key: ObjectKey): "absent" | "unreadable" {
-  for (const { objects } of context.shared(listDependents)) {
-    const found = objects.find((object) => objectKey(idOf(object)) === key);
-    if (found === undefined) continue;
-    const ref = { id: idOf(found), apiVersion: textAt(found, "apiVersion") ?? "" };
-    requestQuery(context, { type: "rollout", ref });
-    return "unreadable";
-  }
-  return "absent";
+export function findStatusQueries(
+  context: PlanContext,
+  ids: readonly ObjectId[],
+): readonly Query[] {
+  return ids.flatMap((id): Query[] => {
+    const ref = findRefWithoutStatus(context, objectKey(id));
+    return ref === undefined ? [] : [{ type: "rollout", ref }];
+  });
+}
+
+function findRefWithoutStatus(context: PlanContext, key: ObjectKey): ObjectRef | undefined {
+  const { snapshot, states } = context;
+  if (resolveRolloutStatus(context, key).observation !== "unreadable") return undefined;
+  const observation = snapshot.observations.get(key);
+  if (observation?.kind === "present") return states.get(key)?.ref;
+  const dependent = observation === undefined ? findListedDependent(context, key) : undefined;
+  return dependent && { id: idOf(dependent), apiVersion: textAt(dependent, "apiVersion") ?? "" };
+}
+
+/** The object as a `dependents` query of this pass found it. */
+function findListedDependent(context: PlanContext, key: ObjectKey): JsonObject | undefined {
+  return context
+    .shared(listDependents)
+    .flatMap(({ objects }) => objects)
+    .find((object) => objectKey(idOf(object)) === key);
 }
 
 /**
@@ -227,7 +238,10 @@ function changesSpec({ step }: ObjectPlan): boolean {
   return step !== undefined && !isBookkeeping(step);
 }
 
-/** Whether the live object is rolled out, regardless of pending changes and drift. */
+/**
+ * Whether the live object is rolled out, regardless of pending changes and drift. False while its
+ * rollout status is missing; see `findStatusQueries`.
+ */
 export function isLiveRolledOut(id: ObjectId, context: PlanContext): boolean {
   return assessLiveRollout(id, context).kind === "ok";
 }

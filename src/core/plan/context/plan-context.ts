@@ -67,13 +67,9 @@ export function selectOrphan(
   return states.has(key) || !snapshot.members.has(key) ? undefined : findLive(key, snapshot);
 }
 
-/** Adds a query to the plan. Equal queries are sent once. */
-export function requestQuery(context: PlanContext, query: Query): void {
-  context.queries.set(queryKey(query), query);
-}
-
+/** Adds queries to the plan. Equal queries are sent once. */
 export function requestQueries(context: PlanContext, queries: readonly Query[]): void {
-  for (const each of queries) requestQuery(context, each);
+  for (const query of queries) context.queries.set(queryKey(query), query);
 }
 
 /** A result that is provisional until its queries are answered. The caller returns or requests them. */

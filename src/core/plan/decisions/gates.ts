@@ -51,6 +51,7 @@ export function decideGates(
     return STACKS_UNREAD;
   }
   const edges = evaluateEdges(item, context, write);
+  requestQueries(context, edges.queries);
   requestExternals(context, edges.externals);
   const subject = { item, write, edges, context };
   const gates = runRules(GATE_RULES, subject);

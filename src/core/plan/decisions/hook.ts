@@ -7,12 +7,11 @@ import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
-import { describePlan } from "../result/object-plan.ts";
 import { findBackoff } from "../rules/apply/backoff.ts";
 import { HOOK_RULES } from "../rules/apply/order.ts";
 import { runRules } from "../rules/rule.ts";
 import { decideGates } from "./gates.ts";
-import { decideObject } from "./object.ts";
+import { completePlan, decideObject } from "./object.ts";
 
 /** A post hook waits for every main object, and the status has a size limit. */
 const BLOCKERS_MAX = 20;
@@ -35,7 +34,7 @@ function planHook(item: ObjectState, context: PlanContext): ObjectPlan {
   const status = item.hook?.status;
   if (status === "managed" || item.mode.mode === "off") return decideObject(item, context);
   if (status === "pending") return planRun(item, context);
-  const plan = describePlan(item, context, NOTHING_DECIDED);
+  const plan = completePlan(item, context, NOTHING_DECIDED);
   if (item.ended !== "failed") return { ...plan, conditions: [] };
   const retry = `to retry, commit a change or set the annotation ${RETRY_KEY} of ConfigMap ${stackObjectName(context.snapshot.rules.name)} to a new value`;
   const message = `${describeFailure(item, context)}; ${retry}`;
@@ -57,7 +56,7 @@ function planRun(item: ObjectState, context: PlanContext): ObjectPlan {
   const decision = hold === undefined ? decideReplacement(item, context) : { ...hold, untilMs };
   return decision === undefined
     ? decideObject(item, context)
-    : describePlan(item, context, { ...NOTHING_DECIDED, ...decision });
+    : completePlan(item, context, { ...NOTHING_DECIDED, ...decision });
 }
 
 /** The previous run and its logs stay until the next run may start. A later pass creates that one. */

@@ -4,18 +4,13 @@ import {
   type PreflightDecision,
   type PreflightInput,
 } from "../apply/preflight.ts";
-import {
-  explainImmutable,
-  explainRejectedReplacement,
-  mayRecreate,
-  probeRecreation,
-} from "../apply/recreate.ts";
+import { explainImmutable, mayRecreate } from "../apply/recreate.ts";
 import { planOwnershipRelease, planStep } from "../apply/step.ts";
 import { type PlanContext, requestQueries } from "../context/plan-context.ts";
 import type { CandidateWrite, DesiredObject } from "../desired/desired-object.ts";
 import { isDesiredApplied } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import { type DriftDecision, decideDrift, NO_DRIFT, needsRevert } from "../drift/detection.ts";
+import { type DriftDecision, decideDrift, NO_DRIFT } from "../drift/detection.ts";
 import { decideFights } from "../drift/fights.ts";
 import { findReverted, isRevertRequested, planRevert, revertScopeOf } from "../drift/revert.ts";
 import { findOverrides } from "../gates/edges.ts";
@@ -26,7 +21,7 @@ import { findSourceQueries } from "../restart/sources.ts";
 import { acknowledgeRevertRequest } from "../result/conditions.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
 import { describePlan } from "../result/object-plan.ts";
-import { OBJECT_RULES, WRITE_RULES } from "../rules/apply/order.ts";
+import { OBJECT_RULES, RECREATE_RULES, WRITE_RULES } from "../rules/apply/order.ts";
 import { runRules } from "../rules/rule.ts";
 import { canKeepPods } from "../statefulsets/claims.ts";
 import { decideGates, type GateDecision } from "./gates.ts";
@@ -36,27 +31,38 @@ import { decideGates, type GateDecision } from "./gates.ts";
  * state. A closed gate holds the whole pending change, but not the revert.
  */
 export function decideObject(item: ObjectState, context: PlanContext): ObjectPlan {
-  if (item.ended !== undefined) return describePlan(item, context, NOTHING_DECIDED);
+  if (item.ended !== undefined) return completePlan(item, context, NOTHING_DECIDED);
   const {
     holds: [hold],
     untilMs,
   } = runRules(OBJECT_RULES, { item, context });
   if (hold !== undefined) {
     const held = { ...NOTHING_DECIDED, ...hold, untilMs };
-    return describePlan(item, context, withHeldStep(item, held, context));
+    return completePlan(item, context, withHeldStep(item, held, context));
   }
   const drift = item.live === undefined ? NO_DRIFT : decideDrift(item, item.live, context);
   requestQueries(context, drift.queries);
   if (item.skipping.skip !== undefined) {
     const skipped = { ...NOTHING_DECIDED, drift, hasQueries: drift.hasQueries, isSkipped: true };
-    return describePlan(item, context, skipped);
+    return completePlan(item, context, skipped);
   }
   const decision = withOwnershipRelease(item, decideWrites(item, drift, context), context);
-  return describePlan(
+  return completePlan(
     item,
     context,
     withHeldStep(item, acknowledgeRevertRequest(item, decision), context),
   );
+}
+
+/** Turns a decision into the object's plan, and requests the reads that describing it needs. */
+export function completePlan(
+  item: ObjectState,
+  context: PlanContext,
+  decision: Decision,
+): ObjectPlan {
+  const { value: plan, queries } = describePlan(item, context, decision);
+  requestQueries(context, queries);
+  return plan;
 }
 
 function withHeldStep(item: ObjectState, decision: Decision, { snapshot }: PlanContext): Decision {
@@ -86,7 +92,12 @@ function withOwnershipRelease(
 
 /** Decides on the first candidate write that may proceed, or reports what holds them. */
 function decideWrites(item: ObjectState, drift: DriftDecision, context: PlanContext): Decision {
-  const { overrides = [], externals = [] } = item.isPending ? {} : findOverrides(item, context);
+  const {
+    overrides = [],
+    externals = [],
+    queries = [],
+  } = item.isPending ? {} : findOverrides(item, context);
+  requestQueries(context, queries);
   requestExternals(context, externals);
   const fight = decideFights(item, drift, context.snapshot);
   const start = { drift, fight, overrides, scope: revertScopeOf(item), error: drift.error };
@@ -243,8 +254,8 @@ function acceptWrite(
 }
 
 /**
- * Plans the delete of an object that cannot be updated. It must be able to come back, so the delete
- * waits for the gates of a create and for a successful dry-run create.
+ * Plans the delete of an object that cannot be updated. Creating it again must be possible, so the
+ * delete waits for the gates of a create and for `RECREATE_RULES`.
  */
 function decideRecreation(
   attempt: WriteAttempt,
@@ -255,23 +266,13 @@ function decideRecreation(
   const { kind, desired } = write;
   const gates = decideGates(item, context, { kind, body: desired.body, isRecreate: true });
   const held = { ...addFindings(attempt, gates, seen.preflight, context), error: before.error };
-  if (!isOpen(gates) || mustRevertFirst(attempt)) return held;
-  const { value: probe, queries } = probeRecreation(item, desired, context);
-  requestQueries(context, queries);
-  if (probe === undefined) return { ...held, hasQueries: true };
-  if (probe.kind === "impossible") {
-    return { ...held, error: explainRejectedReplacement(seen.error, probe) };
-  }
+  if (!isOpen(gates)) return held;
+  const {
+    holds: [hold],
+    hasQueries,
+  } = runRules(RECREATE_RULES, { item, write, drift, updateError: seen.error, context });
+  if (hold !== undefined) return { ...held, ...hold, hasQueries: held.hasQueries || hasQueries };
   const step = planStep(item, { ...write, drift, after: gates.after }, context.snapshot);
   const pods = canKeepPods(item) ? { keepsPods: true } : {};
   return { ...held, error: undefined, step: { ...step, why: "recreate", transfer: [], ...pods } };
-}
-
-/**
- * Drift is never a reason to delete. If it can be reverted, that happens first, and a later pass
- * sees whether Git's change is still rejected.
- */
-function mustRevertFirst({ item, drift }: WriteAttempt): boolean {
-  const isForeign = drift.moves.length > 0 && drift.found.some(needsRevert);
-  return isForeign && item.lastApplied.kind === "known" && !drift.isImmutable;
 }

@@ -8,11 +8,11 @@ import { checkSkew } from "../../rollout/gates/skew.ts";
 import { waveEdge } from "../../rollout/graph/annotations/waves.ts";
 import { declaredVersion } from "../../rollout/graph/declared-version.ts";
 import { type Edge, pairOf } from "../../rollout/graph/model/edge.ts";
-import { resolveEndpoint } from "../context/endpoints.ts";
+import { findStatusQueries, resolveEndpoint } from "../context/endpoints.ts";
 import { findGitLockstepEdgesTo, findLockstepEdgesTo } from "../context/live-edges.ts";
 import { type PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import type { ObjectPlan } from "../model/plan.ts";
+import type { ObjectPlan, Query } from "../model/plan.ts";
 import type { DesiredState } from "../model/snapshot.ts";
 import { withoutRepairBlockingEdges } from "../webhooks/repair.ts";
 import { type ExternalLookup, findExternal } from "./external.ts";
@@ -31,6 +31,8 @@ export interface WriteEdges {
   readonly skew: GateResult;
   /** The external targets that the findings depend on. */
   readonly externals: readonly ExternalLookup[];
+  /** Reads of the rollout statuses that the endpoints lack. */
+  readonly queries: readonly Query[];
 }
 
 export function evaluateEdges(
@@ -50,7 +52,9 @@ export function evaluateEdges(
   ): WriteEdges {
     const skew = checkSkew({ self, targets, dependents, ...write }, paths);
     const gates = isChange ? targets.map((end) => evaluateGate(end, paths)) : [];
-    return { self, targets, dependents, gates, skew, externals };
+    const ids = [...dependents, ...targets].map(({ endpoint }) => endpoint.id);
+    const queries = findStatusQueries(context, [self.id, ...ids]);
+    return { self, targets, dependents, gates, skew, externals, queries };
   }
   const own = context.edgesFrom.get(item.key) ?? [];
   const edges = isChange
@@ -84,7 +88,7 @@ function withExternals(
   };
 }
 
-interface Overrides extends Pick<WriteEdges, "externals"> {
+interface Overrides extends Pick<WriteEdges, "externals" | "queries"> {
   readonly overrides: readonly GateOverride[];
 }
 
@@ -93,7 +97,7 @@ export function findOverrides(item: ObjectState, context: PlanContext): Override
   const ends = (context.edgesFrom.get(item.key) ?? [])
     .filter((edge) => withUnknownVersionPolicy(context, edge).unknownVersion === "allow")
     .map((edge) => endOf(context, edge, edge.target));
-  if (ends.length === 0) return { overrides: [], externals: [] };
+  if (ends.length === 0) return { overrides: [], externals: [], queries: [] };
   const { targets, externals } = withExternals(ends, context, () => true);
   const self = resolveEndpoint(context, item.manifest.id);
   const write = {
@@ -108,6 +112,7 @@ export function findOverrides(item: ObjectState, context: PlanContext): Override
   return {
     overrides: [...gates, checkSkew(write, paths)].flatMap((each) => each.overrides),
     externals,
+    queries: findStatusQueries(context, [...ends.map(({ endpoint }) => endpoint.id), self.id]),
   };
 }
 

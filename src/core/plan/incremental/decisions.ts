@@ -3,7 +3,8 @@ import { isQuiet } from "../../drift/fights/fight.ts";
 import { put, toggle } from "../../model/base/collections.ts";
 import { invariant } from "../../model/base/invariant.ts";
 import { rateLimitRules } from "../../rollout/restart/rate-limit.ts";
-import type { PlanContext } from "../context/plan-context.ts";
+import { type PlanContext, requestQueries } from "../context/plan-context.ts";
+import { isUnlistedKind } from "../context/unlisted-kind.ts";
 import { decideHook } from "../decisions/hook.ts";
 import { decideObject } from "../decisions/object.ts";
 import type { ObjectState } from "../desired/object-state.ts";
@@ -127,14 +128,14 @@ export class DecisionTable {
     const { snapshot } = this.#context;
     const hasNewHistory = !isSameHistory(snapshot.history.get(entry.key), plan.nextHistory);
     toggle(this.#active, entry, hasNewHistory || this.#requests.has(entry) || isActive(plan));
-    // A history update may contain the current time, and the timer of a hook hides its other
-    // timers.
-    const isTimed =
+    // These plans are recomputed whenever time passes. A history update may contain the current
+    // time, a hook's delete time replaces its other timers, and a failed list is retried 30 s from now.
+    const dependsOnNow =
       hasNewHistory ||
       entry.manifest.hook !== undefined ||
-      hasTimedHold(plan) ||
+      plan.blockers.some(isUnlistedKind) ||
       isRateLimited(plan, snapshot);
-    const expiryMs = isTimed ? snapshot.nowMs : findExpiry(plan, snapshot);
+    const expiryMs = dependsOnNow ? snapshot.nowMs : findExpiry(plan, snapshot);
     put(this.#expiriesMs, entry, expiryMs === Infinity ? undefined : expiryMs);
   }
 }
@@ -145,7 +146,8 @@ function decideEntry(
 ): { readonly item: ObjectState; readonly plan: ObjectPlan } {
   invariant(entry.base !== undefined, "objects are described before they are decided");
   entry.marked = entry.base;
-  const item = withRestartState(entry.base, context);
+  const { value: item, queries } = withRestartState(entry.base, context);
+  requestQueries(context, queries);
   entry.marked = item;
   const { hook } = item.manifest;
   return {
@@ -156,11 +158,6 @@ function decideEntry(
 
 function isSamePlan(a: ObjectPlan | undefined, b: ObjectPlan): boolean {
   return a?.phase === b.phase && isSameHistory(a.nextHistory, b.nextHistory) && dequal(a, b);
-}
-
-/** A rule may compute the end of its hold from the current time. */
-function hasTimedHold({ blockers, error, requeueAtMs }: ObjectPlan): boolean {
-  return requeueAtMs !== undefined && (blockers.length > 0 || error !== undefined);
 }
 
 function findExpiry(

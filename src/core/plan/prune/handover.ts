@@ -12,7 +12,7 @@ import { annotationOf, idOf, podTemplateOf } from "../../model/object/live-objec
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { findPrerequisites } from "../../rollout/graph/structure/prerequisites.ts";
 import { statusCount } from "../../rollout/status-fields.ts";
-import { isLiveRolledOut } from "../context/endpoints.ts";
+import { findStatusQueries, isLiveRolledOut } from "../context/endpoints.ts";
 import {
   findEarlierManifest,
   joinQueried,
@@ -57,10 +57,9 @@ export function findUnreadySuccessor(
   const successors = manifests
     .flatMap(({ id }) => context.decided.get(objectKey(id)) ?? [])
     .filter((plan) => !waiting.has(plan) && !needsResourceOf(plan, object, context));
-  const unready = successors.find((plan) => !canServe(plan, context));
-  if (unready !== undefined) return { value: unready, queries };
-  const unread = findFirstUnread(successors, context);
-  return { value: unread.value, queries: [...queries, ...unread.queries] };
+  const unready = findFirstUnready(successors, context);
+  const first = unready.value === undefined ? findFirstUnread(successors, context) : unready;
+  return { value: first.value, queries: [...queries, ...first.queries] };
 }
 
 function groupWanted(manifests: readonly Manifest[]): ReadonlyMap<string, readonly Manifest[]> {
@@ -86,9 +85,20 @@ function isServing(object: JsonObject, context: PlanContext): boolean {
   return (family === undefined || family === "Pod") && isLiveRolledOut(idOf(object), context);
 }
 
-function canServe({ ref, step, phase, mode }: ObjectPlan, context: PlanContext): boolean {
-  const isFinal = phase === "Ready" || phase === "Skipped" || mode.mode !== "enforce";
-  return step === undefined && isFinal && isLiveRolledOut(ref.id, context);
+/** The first of these objects that cannot serve traffic yet. */
+function findFirstUnready(
+  plans: readonly ObjectPlan[],
+  context: PlanContext,
+): Queried<ObjectPlan | undefined> {
+  for (const plan of plans) {
+    const { ref, step, phase, mode } = plan;
+    const isFinal = phase === "Ready" || phase === "Skipped" || mode.mode !== "enforce";
+    if (step !== undefined || !isFinal) return withoutQueries(plan);
+    if (!isLiveRolledOut(ref.id, context)) {
+      return { value: plan, queries: findStatusQueries(context, [ref.id]) };
+    }
+  }
+  return withoutQueries(undefined);
 }
 
 /** A dropped Ingress, Service and workload stay together, so each inherits the successors of the one in front of it. */
@@ -138,9 +148,9 @@ function findBehindSameService(
   const plans = context.snapshot.memos
     .call(findSelected, body, wanted)
     .flatMap((each) => context.decided.get(objectKey(each.id)) ?? []);
-  if (commit === undefined || plans.every((plan) => canServe(plan, context))) {
-    return withoutQueries([]);
-  }
+  if (commit === undefined) return withoutQueries([]);
+  const unready = findFirstUnready(plans, context);
+  if (unready.value === undefined) return withoutQueries([]);
   const { value: earlier, queries } = findEarlierManifest(
     { id, apiVersion: "v1" },
     commit,
@@ -148,7 +158,10 @@ function findBehindSameService(
   );
   const wasBehind =
     typeof earlier === "object" ? selects(selectorOf(earlier.body), workload) : earlier !== "lost";
-  return { value: wasBehind ? findSelected(body, wanted) : [], queries };
+  return {
+    value: wasBehind ? findSelected(body, wanted) : [],
+    queries: [...unready.queries, ...queries],
+  };
 }
 
 /** One that is rejected, or asks for the same address, may be waiting for the orphan's port or address. */

@@ -27,7 +27,7 @@ import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { statusCount } from "../../rollout/status-fields.ts";
 import { isSameVersion } from "../../rollout/versions/version.ts";
-import { findFreshQueries, isLiveRolledOut } from "../context/endpoints.ts";
+import { findFreshQueries, findStatusQueries, isLiveRolledOut } from "../context/endpoints.ts";
 import {
   findEarlierManifest,
   isAdmissionKind,
@@ -60,7 +60,14 @@ export function findUnfinishedRollout(
     (plan) => isOnlyUnready(plan, context) && mayBeBehind(plan, context),
   );
   const unread = once(() => findUnread(running, context));
+  const observedIds = running.filter(isOnlyObserved).map(({ ref }) => ref.id);
+  const statusQueries = findStatusQueries(context, observedIds);
   return (orphan) => {
+    const { value, queries } = findUser(orphan);
+    return { value, queries: [...statusQueries, ...queries] };
+  };
+
+  function findUser(orphan: JsonObject): Queried<ObjectPlan | undefined> {
     const id = idOf(orphan);
     if (isAdmissionKind(id) || RESTRICTIONS.has(kindKey(id))) return withoutQueries(undefined);
     const isUseKnown =
@@ -77,7 +84,7 @@ export function findUnfinishedRollout(
     });
     if (users.length === 0) return unread();
     return { value: users[0]?.plan, queries: users.flatMap(({ queries }) => queries) };
-  };
+  }
 }
 
 /** Kinds that only restrict pods. A rollout may be waiting for their removal. */

@@ -22,7 +22,7 @@ import {
   findOperatorSources,
   sourceFieldsOf,
 } from "../../rollout/restart/sources.ts";
-import type { PlanContext } from "../context/plan-context.ts";
+import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import { type DesiredObject, withRestartMarks } from "../desired/desired-object.ts";
 import {
   type LastApplied,
@@ -40,14 +40,14 @@ import { findSource, type ObservedSource } from "./sources.ts";
  * content that its pods started with. The desired object gets those of the new content once the
  * wait for further changes is over, or at once if Git changes it anyway.
  */
-export function withRestartState(item: ObjectState, context: PlanContext): ObjectState {
+export function withRestartState(item: ObjectState, context: PlanContext): Queried<ObjectState> {
   const { manifest, live } = item;
   const { memos, rules } = context.snapshot;
   const { associations, manager, renamedFrom, restarts } = rules;
   const podTemplate = templateOf(manifest.id, restarts);
   const catalogue = memos.call(indexAssociations, associations);
   const hasSources = podTemplate !== undefined || sourceFieldsOf(manifest.id, catalogue).length > 0;
-  if (!hasSources || item.mode.mode === "off") return item;
+  if (!hasSources || item.mode.mode === "off") return withoutQueries(item);
   const template = podTemplate ?? [];
   const present = live && readMarks(live, { names: [manager, ...renamedFrom], template });
   const user = { item, mark: present };
@@ -56,13 +56,17 @@ export function withRestartState(item: ObjectState, context: PlanContext): Objec
       ? []
       : memos.call(findConfigSources, manifest.body, podTemplate, restarts);
   const seen = ofPods.map((used) => findSource(used, user, context));
-  const labelOnly = memos
+  const operatorSources = memos
     .call(findOperatorSources, manifest, catalogue)
-    .map((used) => findSource(used, user, context).now);
+    .map((used) => findSource(used, user, context));
+  const labelOnly = operatorSources.map(({ now }) => now);
   if (seen.length + labelOnly.length === 0 && (present === undefined || isUnmarked(present))) {
-    return item;
+    return withoutQueries(item);
   }
-  return applyRestartDecision({ item, template, present, seen, labelOnly }, context);
+  return {
+    value: applyRestartDecision({ item, template, present, seen, labelOnly }, context),
+    queries: [...seen, ...operatorSources].flatMap(({ queries }) => queries),
+  };
 }
 
 function isUnmarked({ bySlot, uids }: RestartMarks): boolean {

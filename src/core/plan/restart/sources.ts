@@ -9,7 +9,7 @@ import {
   listKey,
 } from "../../rollout/restart/source-view.ts";
 import type { UsedConfigSource } from "../../rollout/restart/sources.ts";
-import { type PlanContext, requestQuery } from "../context/plan-context.ts";
+import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { isBookkeeping, type Query, type WriteStep } from "../model/plan.ts";
 import { preflightKey } from "../model/snapshot.ts";
@@ -21,6 +21,8 @@ export interface ObservedSource {
   readonly predicted: ConfigSource | undefined;
   /** This pass writes it, and the resulting content is unknown. */
   readonly isOpen: boolean;
+  /** The read that is needed if the cache cannot tell whether the source exists. */
+  readonly queries: readonly Query[];
 }
 
 interface Consumer {
@@ -29,7 +31,6 @@ interface Consumer {
   readonly mark: RestartMarks | undefined;
 }
 
-/** The state of one source. Requests a read if the cache cannot tell whether it exists. */
 export function findSource(
   used: UsedConfigSource,
   consumer: Consumer,
@@ -39,17 +40,18 @@ export function findSource(
   const id = configSourceId(used, consumer.item.manifest.id.namespace);
   const { memos, digest } = context.snapshot;
   const source = { kind, name, isOptional, slot: memos.call(slotOf, used, digest) };
-  const now = { ...source, state: findState(used, id, consumer, context) };
+  const { value: state, queries } = findState(used, id, consumer, context);
+  const now = { ...source, state };
   const step = context.decided.get(objectKey(id))?.step;
   if (step === undefined || isBookkeeping(step)) {
-    return { now, predicted: undefined, isOpen: false };
+    return { now, predicted: undefined, isOpen: false, queries };
   }
   const prediction = predictContent(step, context);
-  if (prediction === undefined) return { now, predicted: undefined, isOpen: true };
+  if (prediction === undefined) return { now, predicted: undefined, isOpen: true, queries };
   const next: ConfigSourceState = isWatched(prediction, consumer.item, context)
     ? { kind: "present", object: prediction, isLive: false }
     : { kind: "unwatched" };
-  return { now, predicted: { ...source, state: next }, isOpen: false };
+  return { now, predicted: { ...source, state: next }, isOpen: false, queries };
 }
 
 /** The object after a step: the result of its dry run, or the manifest for a create without one. */
@@ -65,21 +67,23 @@ function findState(
   id: ObjectId,
   consumer: Consumer,
   context: PlanContext,
-): ConfigSourceState {
+): Queried<ConfigSourceState> {
   const { rules, sources } = context.snapshot;
   if (rules.restarts.watch === "off" || restartChoice(consumer.item.manifest.body) === "off") {
-    return { kind: "unwatched" };
+    return withoutQueries({ kind: "unwatched" });
   }
-  if (sources?.keys === undefined) return { kind: "unknown" };
+  if (sources?.keys === undefined) return withoutQueries({ kind: "unknown" });
   const key = objectKey(id);
   const read = sources.read.get(key);
   const cached = findWatched(key, context);
   // A failed read does not override the cache.
   const isFreshlyRead = read?.isFresh === true && read.observation.kind !== "unreadable";
-  if (cached !== undefined && !isFreshlyRead) return stateOfObject(cached, consumer.item, context);
+  if (cached !== undefined && !isFreshlyRead) {
+    return withoutQueries(stateOfObject(cached, consumer.item, context));
+  }
   return read === undefined
     ? stateOfUnlisted(used, id, consumer, context)
-    : stateOfRead(read.observation, consumer.item, context);
+    : withoutQueries(stateOfRead(read.observation, consumer.item, context));
 }
 
 /** A source that is in Git is watched whatever its labels are. */
@@ -96,14 +100,13 @@ function stateOfUnlisted(
   id: ObjectId,
   consumer: Consumer,
   context: PlanContext,
-): ConfigSourceState {
+): Queried<ConfigSourceState> {
   const { rules, sources } = context.snapshot;
-  if (sources?.lists.get(listKey(id)) !== "") return { kind: "unknown" };
-  if (rules.restarts.watch === "all") return { kind: "absent" };
-  if (needsDirectRead(used, consumer, context)) {
-    requestQuery(context, { type: "source", ref: { id, apiVersion: "v1" } });
-  }
-  return { kind: "unknown" };
+  if (sources?.lists.get(listKey(id)) !== "") return withoutQueries({ kind: "unknown" });
+  if (rules.restarts.watch === "all") return withoutQueries({ kind: "absent" });
+  const query = { type: "source", ref: { id, apiVersion: "v1" } } as const;
+  const queries = needsDirectRead(used, consumer, context) ? [query] : [];
+  return { value: { kind: "unknown" }, queries };
 }
 
 function stateOfRead(

@@ -7,7 +7,7 @@ import { isTerminating, uidOf } from "../../model/object/live-object.ts";
 import type { ObjectAction } from "../../report/documents/status-document.ts";
 import { declaredVersion } from "../../rollout/graph/declared-version.ts";
 import { readVersions, type VersionStatus } from "../../rollout/versions/running.ts";
-import type { PlanContext } from "../context/plan-context.ts";
+import type { PlanContext, Queried } from "../context/plan-context.ts";
 import { recordJobEnd } from "../desired/job-end.ts";
 import {
   holdsSecrets,
@@ -43,7 +43,7 @@ export function describePlan(
   item: ObjectState,
   context: PlanContext,
   decision: Decision,
-): ObjectPlan {
+): Queried<ObjectPlan> {
   const { rules } = context.snapshot;
   const effective = isWritable(item) ? decision : { ...decision, step: undefined };
   const phase = choosePhase(item, effective, context);
@@ -61,7 +61,7 @@ export function describePlan(
     snapshot: context.snapshot,
     drifts: effective === decision ? drifts : planDrifts(item, decision),
   });
-  return {
+  const plan: ObjectPlan = {
     ref: item.ref,
     tier: item.tier,
     phase: phase.phase,
@@ -101,6 +101,7 @@ export function describePlan(
     requeueAtMs: earliest([decision.untilMs, findRequeueTime(item, [phase, fight, rateLimit])]),
     nextHistory: updateHistory(item, decision, nextHistory, context.snapshot),
   };
+  return { value: plan, queries: phase.queries ?? [] };
 }
 
 function markSensitive(planned: PlannedDrift, item: ObjectState): PlannedDrift {

@@ -12,7 +12,7 @@ import { assessLiveRollout } from "../context/endpoints.ts";
 import { type PlanContext } from "../context/plan-context.ts";
 import { isSyncedExternally } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import { type Condition, keepsDesiredState } from "../model/plan.ts";
+import { type Condition, keepsDesiredState, type Query } from "../model/plan.ts";
 import type { ObjectHistory, Snapshot } from "../model/snapshot.ts";
 import type { Decision } from "./decision.ts";
 import { findManualSteps, type ManualStep } from "./manual-steps.ts";
@@ -30,6 +30,8 @@ export interface PhaseDecision {
   readonly progress: ObjectHistory["progress"];
   /** When time alone may change the phase. */
   readonly requeueAtMs: number | undefined;
+  /** Reads whose results add detail to `cause`. They never change the phase. */
+  readonly queries?: readonly Query[];
 }
 
 /**
@@ -116,12 +118,12 @@ export function phaseOfRollout(
   }
   const deadlineMs = Math.min(sinceMs + rules.progressDeadlineMs, failsAtMs ?? Infinity);
   if (nowMs >= deadlineMs) {
-    const cause = explainStall(
+    const { value: cause, queries } = explainStall(
       item,
       { verdict: explainMissingStatus(verdict, rollout), rollout },
       context,
     );
-    return { ...plainPhase("Stalled"), progress, cause };
+    return { ...plainPhase("Stalled"), progress, cause, queries };
   }
   return {
     ...plainPhase("ApplyingChanges"),

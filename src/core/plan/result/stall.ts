@@ -4,7 +4,7 @@ import { findStallCause } from "../../rollout/health/stall-cause.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import type { StallCause, Verdict } from "../../rollout/verdict.ts";
 import { findWriteTime } from "../../rollout/write-times.ts";
-import { type PlanContext, requestQuery } from "../context/plan-context.ts";
+import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 
 /**
@@ -32,21 +32,21 @@ export function findFailureTime(
   return knownMs ?? sinceMs + ERROR_GRACE_MS;
 }
 
-/** The cause of a stall. For a custom resource it quotes the last Warning Event, which it has to query. */
+/** The cause of a stall. For a custom resource it quotes the last Warning Event. */
 export function explainStall(
   { ref }: ObjectState,
   { verdict, rollout }: { readonly verdict: Unready; readonly rollout: RolloutStatus },
   context: PlanContext,
-): StallCause {
+): Queried<StallCause> {
   const { object } = rollout;
   const cause = findCause(verdict, rollout);
   const { warnings } = context.snapshot;
-  if (isBuiltInKind(object) || warnings === undefined) return cause;
+  if (isBuiltInKind(object) || warnings === undefined) return withoutQueries(cause);
   const uid = uidOf(object);
   const key = [uid, generationOf(object), cause.reason].join("\n");
   const warning = warnings.get(key);
-  if (warning === undefined) requestQuery(context, { type: "warning", ref, key, uid });
-  return warning ? { ...cause, message: `${cause.message}; ${warning}` } : cause;
+  if (warning === undefined) return { value: cause, queries: [{ type: "warning", ref, key, uid }] };
+  return withoutQueries(warning ? { ...cause, message: `${cause.message}; ${warning}` } : cause);
 }
 
 function findCause(verdict: Unready, rollout: RolloutStatus): StallCause {

@@ -16,7 +16,6 @@ import {
 import { idOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { parseQuantity } from "../../model/object/quantity.ts";
-import { resolveEndpoint } from "../context/endpoints.ts";
 import { type PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { WriteError } from "../model/snapshot.ts";
@@ -53,7 +52,7 @@ export function findClaimsHold(item: ObjectState, context: PlanContext): WriteEr
     return difference === undefined ? [] : [{ ...difference, template }];
   });
   if (changed.length === 0) return undefined;
-  const related = resolveEndpoint(context, item.manifest.id).rollout?.related;
+  const related = context.snapshot.rollouts.get(item.key)?.related;
   const mismatches =
     related === undefined
       ? changed.flatMap((each) => inferMismatchesFromTemplate(live, each))

@@ -1,3 +1,4 @@
+import { findStatusQueries } from "../../context/endpoints.ts";
 import { findClaimsHold } from "../../statefulsets/claims.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, WriteSubject } from "./subject.ts";
@@ -5,5 +6,7 @@ import type { ApplyCheck, WriteSubject } from "./subject.ts";
 /** Holds a change of a StatefulSet's claim templates that its existing claims do not satisfy. */
 export function checkClaimTemplates({ item, write, context }: WriteSubject): ApplyCheck {
   const error = write.kind === "change" ? findClaimsHold(item, context) : undefined;
-  return error === undefined ? PASS : holdWith({ error }, "event");
+  if (error === undefined) return PASS;
+  // The rollout status lists the claims.
+  return holdWith({ error }, "event", findStatusQueries(context, [item.manifest.id]));
 }

@@ -12,9 +12,17 @@ import { checkModeOff } from "./mode-off.ts";
 import { checkOwner } from "./owner.ts";
 import { checkPendingSources } from "./pending-sources.ts";
 import { checkReadable } from "./readable.ts";
+import { checkReplacement } from "./replacement.ts";
 import { checkRestartLimit } from "./restart-limit.ts";
+import { checkRevertibleDrift } from "./revertible-drift.ts";
 import { checkStackDependencies } from "./stack-dependencies.ts";
-import type { ApplyHold, GateSubject, ObjectSubject, WriteSubject } from "./subject.ts";
+import type {
+  ApplyHold,
+  GateSubject,
+  ObjectSubject,
+  RecreateSubject,
+  WriteSubject,
+} from "./subject.ts";
 import { checkTerminating } from "./terminating.ts";
 import { checkUnknownDependents } from "./unknown-dependents.ts";
 import { checkUnreadableSources } from "./unreadable-sources.ts";
@@ -62,4 +70,10 @@ export const GATE_RULES: RuleList<GateSubject, ApplyHold> = {
 export const CONFIRMATION_RULES: RuleList<GateSubject, ApplyHold> = {
   stopAt: ["hold", "needs"],
   rules: [checkFreshReads, checkUnknownDependents],
+};
+
+/** Checked before an object is deleted to be recreated, once the gates of its create are open. */
+export const RECREATE_RULES: RuleList<RecreateSubject, ApplyHold> = {
+  stopAt: ["hold"],
+  rules: [checkRevertibleDrift, checkReplacement],
 };

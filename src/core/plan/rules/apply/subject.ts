@@ -2,6 +2,7 @@ import { type Blocker, OWN_ORIGIN } from "../../../rollout/verdict.ts";
 import type { PlanContext } from "../../context/plan-context.ts";
 import type { CandidateWrite } from "../../desired/desired-object.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
+import type { DriftDecision } from "../../drift/detection.ts";
 import type { GatedWrite, WriteEdges } from "../../gates/edges.ts";
 import type { WriteError } from "../../model/snapshot.ts";
 import type { Decision } from "../../result/decision.ts";
@@ -28,6 +29,13 @@ export interface WriteSubject extends ObjectSubject {
 export interface GateSubject extends ObjectSubject {
   readonly write: GatedWrite;
   readonly edges: WriteEdges;
+}
+
+export interface RecreateSubject extends ObjectSubject {
+  readonly write: CandidateWrite;
+  readonly drift: DriftDecision;
+  /** The API server's rejection of the update, which changes an immutable field. */
+  readonly updateError: WriteError;
 }
 
 /** Passes if there are no blockers. */

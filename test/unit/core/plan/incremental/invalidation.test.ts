@@ -3,13 +3,14 @@ import { contentKeys } from "../../../../../src/adapters/digest/digests.ts";
 import { readHooks } from "../../../../../src/core/manifests/hook-annotations.ts";
 import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
 import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
+import { Planner } from "../../../../../src/core/plan/planner.ts";
 import {
   applyObject,
   editObject,
   withStatus,
 } from "../../../../support/agent/server-side-apply.ts";
 import { checkedPlanner, decide } from "../../../../support/plan/decide.ts";
-import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
+import { learnOutcomes, planWith } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
@@ -100,4 +101,27 @@ test("an object that becomes a hook no longer counts as a change that makes hook
   const replan = checkedPlanner();
   replan(snapshot);
   expect(replan({ ...snapshot, desired: desiredOf(hooks, OLD) }).objects[0]?.action).toBe("keep");
+});
+
+test("a held object with a timer is replanned when the timer ends, and not before", () => {
+  const git = [manifest("ConfigMap/shop/settings")];
+  const until = "2030-01-01T00:00:00Z";
+  const metadata = {
+    name: "settings",
+    namespace: "shop",
+    deletionTimestamp: "2020-01-01T00:00:00Z",
+    labels: { "lockstep.dev/skip-reconciliation": "true" },
+    annotations: { "lockstep.dev/skip-until": until },
+  };
+  const live = [{ apiVersion: "v1", kind: "ConfigMap", metadata }];
+  const snapshot = learn(snapshotOf({ git, live }));
+  const planner = new Planner();
+  const endsAtMs = Date.parse(until);
+  expect(planWith(planner, snapshot, "all").objects).toMatchObject([
+    { action: "hold", requeueAtMs: endsAtMs },
+  ]);
+  // The planner yields after each object that it works on.
+  expect([...planner.planInSteps({ ...snapshot, nowMs: endsAtMs - 1 }, new Set())]).toEqual([]);
+  const expired = planWith(planner, { ...snapshot, nowMs: endsAtMs }, new Set());
+  expect(expired.objects[0]?.skip).toBeUndefined();
 });
