@@ -84,7 +84,8 @@ function recordOrphans(history: ObjectHistory, orphans: readonly ObjectKey[]): O
 }
 
 /**
- * An orphan's history keeps a rejected delete until its retry time, and the mode that Git gave it.
+ * Updates an orphan's history. It keeps a rejected delete until its retry time, and the mode that
+ * Git gave the object.
  */
 function recordDelete(
   { ref, step }: OrphanPlan,
@@ -128,8 +129,8 @@ function recordOutcome(
 }
 
 /**
- * Counts only writes that restart for a Secret or ConfigMap. A change from Git that brings new
- * content along does not count.
+ * Counts a restart for a Secret or ConfigMap. A change from Git that also picks up new content does
+ * not count.
  */
 function countRestarts(
   { nextHistory: updated, step }: ObjectPlan,
@@ -158,7 +159,7 @@ function isHalfDone(outcome: StepResult | undefined): boolean {
 }
 
 /**
- * A transfer without its apply counts as a revert too, because a client that reacts to each
+ * Counts a revert. A transfer without its apply counts too, because a client that reacts to each
  * transfer is fighting.
  */
 function countReverts(
@@ -247,7 +248,8 @@ function backOff(
   snapshot: Snapshot,
 ): Pick<ObjectHistory, "refused"> {
   const before = snapshot.history.get(objectKey(id))?.refused;
-  // A sync waits for attempt 0. After a webhook's first failure, that gives it a pass to repair the webhook or report a deadlock.
+  // Attempt 0 makes `lockstep sync` wait for the retry. After a webhook's first failure, that
+  // leaves one pass to repair the webhook or report a deadlock.
   const isNewOutage =
     error.code === "webhook-failed" &&
     (before?.error.code !== error.code || before.isOutdated === true);
@@ -263,7 +265,10 @@ function backOff(
   return { refused: { desiredHash, error, attempts, retryAtMs } };
 }
 
-/** A target was just written, which may have fixed the error, so the write is retried at once. */
+/**
+ * Makes a rejected write due at once. Used after a target was written, which may have fixed the
+ * error.
+ */
 function withoutBackOff(history: ObjectHistory): ObjectHistory {
   const { refused } = history;
   return refused === undefined ? history : { ...history, refused: { ...refused, retryAtMs: 0 } };

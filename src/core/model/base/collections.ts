@@ -14,7 +14,9 @@ export function toggle<Item>(set: Set<Item>, item: Item, isMember: boolean): boo
   return true;
 }
 
-/** One item per key: the last one, at the position of the first. */
+/**
+ * Removes duplicates by key. The last item with a key wins, and takes the position of the first.
+ */
 export function uniqueBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[] {
   return [...new Map(items.map((each) => [keyOf(each), each])).values()];
 }

@@ -1,11 +1,17 @@
 /** Shown in place of a value that is withheld. */
 export const WITHHELD = "(secret)";
 
-/** These count anywhere in a name, also at the end of a word, as in `PGPASSWORD`. */
+/**
+ * Words that indicate a credential anywhere in a name, also at the end of a word, as in
+ * `PGPASSWORD`.
+ */
 const CREDENTIAL_WORD =
   /(?:password|passwd|passphrase|secret|token|credential)s?\b|\b(?:pwd|dsn|creds|authorization|requirepass|masterauth)\b/;
 
-/** Common in other meanings, so these count only at the end of a name. */
+/**
+ * Words that indicate a credential only at the end of a name, because they have other common
+ * meanings.
+ */
 const LAST_WORD = /\b(?:keys?|(?:db|pg|smtp)?pass|pw|auth|cookie|connection ?string)$/;
 
 const QUALIFIED_KEY =
@@ -33,8 +39,8 @@ const REFERENCE_ANNOTATION = /(?:^|\.)lockstep\.dev\/|ingress\.kubernetes\.io\/.
 const NAME_LENGTH_MAX = 320;
 
 /**
- * Every credential name contains one of these. Checking this first avoids splitting most names into
- * words.
+ * Substrings of which every credential name contains one. Checking them first avoids splitting most
+ * names into words.
  */
 export const CREDENTIAL_HINT = /pass|pw|secret|token|cred|key|dsn|auth|cookie|connection/i;
 
@@ -79,8 +85,10 @@ const NO_VALUE = /^(?:\((?:secret|credentials)\)|\{(?:["\s]|$))/;
 const VALUE = /\\"(?:(?!\\").)*(?:\\")?|"(?:[^"\\\n]|\\.)*"?|'[^'\n]*'?|\S+/y;
 
 /**
- * Masks the value after each match of `lead` whose first defined group is a credential name.
- * @param lead Must have the `g` flag.
+ * Masks the value after each match of `prefixPattern` whose first defined group is a credential
+ * name.
+ *
+ * @param prefixPattern Must have the `g` flag.
  */
 export function maskAfter(text: string, lead: RegExp): string {
   if (!CREDENTIAL_HINT.test(text)) return text;

@@ -5,14 +5,15 @@ declare const TextEncoder: new () => { encode(text: string): Uint8Array };
 
 const UTF8 = new TextEncoder();
 
-/** The size of a text in UTF-8 bytes, which is what size limits count. */
+/** The size of a string in UTF-8 bytes. */
 export function utf8Size(text: string): number {
   return UTF8.encode(text).length;
 }
 
 /**
  * The longest prefix of `items` that fits in `bytesMax` when serialized.
- * @param textOf Serializes an item. The default is compact JSON followed by a comma.
+ *
+ * @param serialize The default is compact JSON followed by a comma.
  */
 export function takeFitting<Item>(
   items: readonly Item[],
@@ -31,7 +32,7 @@ function commaText(item: unknown): string {
   return `${JSON.stringify(item)},`;
 }
 
-/** The base64 of a text's UTF-8 bytes. Lone surrogates become U+FFFD. */
+/** The base64 of a string's UTF-8 bytes. Lone surrogates become U+FFFD. */
 export function base64Of(text: string): string {
   return btoa(Array.from(UTF8.encode(text), (byte) => String.fromCharCode(byte)).join(""));
 }

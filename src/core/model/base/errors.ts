@@ -135,7 +135,7 @@ const FORGE_RETRY = {
   "not-found": "after-change",
   /** The forge rejected a valid request. */
   refused: "after-change",
-  /** A text exceeds a size limit, so the request was not sent. */
+  /** The content exceeds a size limit, so the request was not sent. */
   "too-large": "after-change",
 } as const satisfies Record<string, Retry>;
 

@@ -41,7 +41,7 @@ const PAIR =
   /\bname[\\"]{0,2}[:=] ?[\\"]{0,2}([\w.-]{1,320})[\\"]{0,2},? ?[\\"]{0,2}value[\\"]{0,2}[:=] ?/gi;
 
 /**
- * Every pattern contains one of these characters. Most texts are short words without any, and skip
+ * Characters of which every pattern needs one. Most strings are short words without any, and skip
  * the patterns.
  */
 const SEPARATOR = /[\s:=_.-]/;

@@ -15,7 +15,7 @@ export function memoize<Subject extends object, Rest extends readonly unknown[],
   };
 }
 
-/** Memoizes pure functions that belong to no class, for as long as the owner of this object lives. */
+/** A cache for the results of module-level pure functions. It lives as long as its owner. */
 export class Memos {
   readonly #memoized = new WeakMap<object, unknown>();
 
@@ -53,7 +53,10 @@ export function memoizeLast<Subject extends object, Result>(
   };
 }
 
-/** Remembers the results of a pure function for short texts, and forgets all of them when it has `countMax`. */
+/**
+ * Caches the results of a pure function for short strings, and clears the cache at `countMax`
+ * entries.
+ */
 export function memoizeByText<Result extends object>(
   compute: (text: string) => Result,
   { countMax, lengthMax }: { readonly countMax: number; readonly lengthMax: number },
@@ -91,7 +94,7 @@ export function memoizeScan<Item extends object, Result>(
     const [first] = items;
     if (first === undefined || items.length <= SLICE_LENGTH) return scan(items);
     const known = scanned.get(first);
-    // An item that used to be first would keep its old list alive.
+    // Drop the cache entry of any item that used to be first, which would keep its old list alive.
     if (known === undefined) for (const item of items) scanned.delete(item);
     const stale = new Set(
       findReplaced(known?.items ?? [], items).map((index) => Math.floor(index / SLICE_LENGTH)),

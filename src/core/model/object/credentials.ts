@@ -32,7 +32,7 @@ const REFERENCE = /Refs?$|^(?:items|configMap|valueFrom|extract)$/;
 const PAIR_VALUE = /^(?:value|values|default)$/;
 const FLAG = /^--?[\w.-]+$/;
 
-/** Deeper values would exhaust the stack. */
+/** The deepest nesting that is masked and shown. The limit prevents a stack overflow. */
 const DEPTH_MAX = 200;
 
 /**

@@ -122,7 +122,8 @@ const STRING = /"(?:[^"\\]|\\.)*"/g;
 export function parseJsonText(text: string): { readonly value: Json } | undefined {
   const value = parseJson(text);
   if (value === undefined || !isWithinLimits(value, DEPTH_MAX)) return undefined;
-  // Outside of strings a colon follows each key, and `JSON.parse` keeps a repeated key only once.
+  // Detect repeated keys: outside of strings a colon follows each key, but `JSON.parse` keeps a
+  // repeated key only once.
   const keysWritten = text.replaceAll(STRING, "").split(":").length - 1;
   return keysWritten === countKeys(value) ? { value } : undefined;
 }

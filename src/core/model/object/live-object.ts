@@ -32,7 +32,7 @@ export function generationOf(body: JsonObject): number | undefined {
   return numberAt(body, "metadata", "generation");
 }
 
-/** RFC 3339 in UTC, so the texts sort by time. */
+/** The creation timestamp. It is RFC 3339 in UTC, so the strings sort by time. */
 export function createdAt(body: JsonObject): string {
   return textAt(body, "metadata", "creationTimestamp") ?? "";
 }

@@ -12,7 +12,10 @@ export interface ResourceNames {
 
 const TYPED_ID = /^([A-Za-z][A-Za-z0-9]*)(?:\.([a-z0-9.-]+))?\/(?:([^\s/]+)\/)?([^\s/]+)$/;
 
-/** Reads `type[.group]/[namespace/]name`. The id's `kind` is the type as it was typed, such as `deploy`. */
+/**
+ * Parses `type[.group]/[namespace/]name`. The id's `kind` is the type as the user wrote it, such as
+ * `deploy`.
+ */
 export function parseTypedId(text: string): ObjectId | undefined {
   const found = TYPED_ID.exec(text.trim());
   if (found === null) return undefined;

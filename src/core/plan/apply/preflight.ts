@@ -17,8 +17,8 @@ import {
 import { planStep } from "./step.ts";
 
 /**
- * The result of dry-running a change. `later`: another write has to happen before the dry run means
- * anything.
+ * The result of dry-running a change. `later`: another write has to happen first. `asking`: the dry
+ * run is still to be sent.
  */
 export type PreflightDecision = {
   readonly nextHistory: ObjectHistory["preflight"];
@@ -45,7 +45,7 @@ export interface PreflightInput {
 }
 
 /**
- * Dry-runs each changed object before the first write of a revision. One that needs another object
+ * Dry-runs each changed object before the first write of a revision. An object that needs another
  * of the same revision is dry-run once its gates open. A recreatable object is always dry-run again
  * at that point, because a delete must not rely on an earlier result.
  */
@@ -68,7 +68,8 @@ const WITHOUT_DRY_RUN = {
 
 function decideFirstDryRun(input: PreflightInput, context: PlanContext): PreflightDecision {
   const { item, areGatesOpen } = input;
-  // Another stack may still bring its Namespace, a new schema or an admission webhook.
+  // A stack of `dependsOn` may still create the object's Namespace, a new schema or an admission
+  // webhook.
   const stacks = findChangeBlockers(item, context);
   if (stacks.value.length + stacks.queries.length > 0) return WITHOUT_DRY_RUN.later;
   const isPrepared = hasPrerequisites(item, context);
@@ -100,9 +101,9 @@ function findDryRunOutcome(input: PreflightInput, context: PlanContext): Preflig
 }
 
 /**
- * Two errors are inconclusive and hold nothing: a webhook that does not answer dry runs, and a
- * rejection that may be caused by fields which the write first transfers and removes. An immutable
- * field is always conclusive.
+ * Classifies the result of a dry run. Two errors are inconclusive and hold nothing: a webhook that
+ * does not answer dry runs, and a rejection that may be caused by fields which the write first
+ * transfers and removes. An immutable field is always conclusive.
  */
 function outcomeOf(
   result: DryRunResult,
@@ -121,7 +122,7 @@ function hasTransfer({ item, write, drift }: PreflightInput, { snapshot }: PlanC
   );
 }
 
-/** A dry run that passed is not repeated for the same desired object. */
+/** The recorded dry run of this desired object, if it passed. It is then not repeated. */
 function findPassedDryRun(item: ObjectState, write: CandidateWrite): ObjectHistory["preflight"] {
   const known = item.history.preflight;
   const isPassed = known?.desiredHash === write.desired.hash && typeof known.outcome === "string";

@@ -49,8 +49,8 @@ function findProtection(
 }
 
 /**
- * A dry-run create of the replacement under a generated name. A delete relies on it, so it must be
- * from this pass.
+ * Looks up the dry-run create of the replacement under a generated name. A delete relies on the
+ * result, so it must be from this pass.
  */
 export function probeRecreation(
   { key, ref, live }: ObjectState,
@@ -84,9 +84,7 @@ export function explainImmutable(
   return { ...error, message: parts.join("; ") };
 }
 
-/**
- * A create cannot change an immutable field, so such an error means that the manifest is invalid.
- */
+/** Turns an `immutable` error into `invalid`, because a create cannot change an immutable field. */
 export function asCreateError(error: WriteError): WriteError {
   return error.code === "immutable" ? { ...error, code: "invalid" } : error;
 }
@@ -103,8 +101,8 @@ function helpText(item: ObjectState, rules: StackRules): string {
 }
 
 /**
- * For some kinds the API server only says that the spec is immutable. This names the fields that
- * Git changed.
+ * Names the spec fields that Git changed. For some kinds the API server only reports that the spec
+ * is immutable.
  */
 function describeChangedFields(
   { lastApplied, wanted }: ObjectState,

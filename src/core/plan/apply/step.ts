@@ -134,7 +134,7 @@ function planOwnershipMoves(
     findBlockingDefaults(live, desired.expected, removed),
     own?.fields ?? EMPTY_SET,
   );
-  // A client that updates whole objects owns the defaults that it was given.
+  // A client that updates whole objects owns the defaults that the API server filled in.
   const defaultMoves = entries
     .map((entry) => ({ entry, paths: intersectSets(entry.fields, blocking) }))
     .filter(({ paths }) => !isEmptySet(paths));
@@ -199,7 +199,10 @@ function findForeignOwnedPaths(
   return unionAll([findPathsOwnedByOthers(entries, git, isExempt), ...leftovers]);
 }
 
-/** A take-over moves Git's fields out of the previous agent's entry, which is dropped if no value remains in it. */
+/**
+ * The fields that a take-over moves out of the previous deploy tool's entry. That entry is dropped
+ * if no value remains in it.
+ */
 function findMovesFromPreviousTool(
   { wanted, manifest: { id } }: ObjectState,
   entries: readonly ManagerEntry[],
@@ -261,7 +264,10 @@ function findStrategyDefaults(desired: JsonObject): readonly FieldPath[] {
     : [];
 }
 
-/** A volume without a source becomes an `emptyDir`, and a volume can have only one source. */
+/**
+ * The `emptyDir` paths of volumes that now have a source. The API server defaults a volume without
+ * a source to `emptyDir`, and allows only one source.
+ */
 function findVolumeDefaults(desired: JsonObject, podSpec: readonly string[]): readonly FieldPath[] {
   return listAt(desired, ...podSpec, "volumes")
     .filter(isJsonObject)

@@ -197,7 +197,7 @@ function observedKind(snapshot: Snapshot, key: ObjectKey): Observation["kind"] |
   return isInOtherStack ? "present" : snapshot.observations.get(key)?.kind;
 }
 
-/** Whether the object's downgrade waits for a dependent to go down first. */
+/** Whether the object's downgrade waits for a dependent to be downgraded first. */
 function isDowngradeHeld(context: PlanContext, plan: ObjectPlan): boolean {
   if (plan.blockers.length === 0) return false;
   if (plan.blockers.some(isUnlistedKind)) return true;
@@ -208,8 +208,8 @@ function isDowngradeHeld(context: PlanContext, plan: ObjectPlan): boolean {
 }
 
 /**
- * Whether the step only deletes the object. A later pass creates it, and its dependents wait for
- * that.
+ * Whether the step only deletes the object. A later pass creates it, and its dependents wait until
+ * then.
  */
 function isDeletedForRecreate({ step }: ObjectPlan): boolean {
   return step?.why === "recreate";

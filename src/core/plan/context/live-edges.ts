@@ -111,9 +111,9 @@ function findDroppedEdges(bodies: readonly ObjectBody[], input: GraphInput): rea
 }
 
 /**
- * Edges from live objects outside the stacks that this process runs: made by hand, by another agent
- * or by another replica. Their references always count. Their `lockstep.dev/after` counts only if
- * an agent applied it.
+ * Edges from live objects outside the stacks that this process runs: created by hand, by another
+ * agent or by another replica. Their references always count. Their `lockstep.dev/after` counts
+ * only if an agent applied it.
  */
 function findUnmanagedEdges(context: PlanContext): readonly Edge[] {
   const { states, snapshot } = context;

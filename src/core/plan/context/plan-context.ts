@@ -19,7 +19,8 @@ import {
 } from "../model/snapshot.ts";
 
 /**
- * Objects are decided in tier order, and each sees the decisions before it.
+ * What a decision can look up. Objects are decided in tier order, and each sees the decisions
+ * before it.
  *
  * Lookups by key, here and in the snapshot, are recorded, and an object is replanned when something
  * that it read changes. Iterating over a map is correct too, but replans the reader every time: use
@@ -40,17 +41,23 @@ export interface PlanContext {
   readonly externalTargets: Map<string, ExternalTarget>;
   /** What the selector finds among all known objects, sorted by key. The same map is returned until a value changes. */
   select<Value>(selector: Selector<Value>): ReadonlyMap<ObjectKey, Value>;
-  /** The decided objects that the classifier accepts, in order; with `below`, those that it gives a lower number. */
+  /**
+   * The plans so far that the classifier accepts, in order. With `below`, only those that it gives
+   * a lower number.
+   */
   findPlans(classify: PlanClassifier, below?: number): readonly ObjectPlan[];
   /** A value computed once per plan, as if no object were decided. Its readers are replanned only when it changes. */
   shared<Value>(compute: (context: PlanContext) => Value): Value;
-  /** The last result stored under `owner`, for as long as `inputs` keep their identity. They must cover all that `compute` reads. */
+  /**
+   * Caches a result under `owner`, for as long as `inputs` keep their identity. They must cover all
+   * that `compute` reads.
+   */
   reuse<Value>(owner: object, inputs: readonly unknown[], compute: () => Value): Value;
 }
 
 /**
- * Reads one undecided object and the stack's rules. It must not read the time or the desired state
- * of the whole stack.
+ * Picks a value for one object, before any is decided. It may read that object and the stack's
+ * rules, but not the time or the desired state of the whole stack.
  */
 export type Selector<Value> = (key: ObjectKey, context: PlanContext) => Value | undefined;
 
@@ -108,7 +115,10 @@ function queryKey(query: Query): string {
   return query.type === "manifest-at" ? `${key}\n${query.commit}` : key;
 }
 
-/** While an object of these kinds is changing, a dry run does not predict the result of a write. */
+/**
+ * Kinds that configure admission. While such an object is changing, a dry run does not predict the
+ * result of a write.
+ */
 const ADMISSION_KINDS: ReadonlySet<string> = new Set(
   [
     "ValidatingWebhookConfiguration",
@@ -120,7 +130,6 @@ const ADMISSION_KINDS: ReadonlySet<string> = new Set(
   ].map((kind) => `${kind}.admissionregistration.k8s.io`),
 );
 
-/** Whether an object of the kind changes what the API server lets through. */
 export function isAdmissionKind(id: Pick<ObjectId, "group" | "kind">): boolean {
   return ADMISSION_KINDS.has(kindKey(id));
 }

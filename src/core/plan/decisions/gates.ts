@@ -86,7 +86,8 @@ function isBeingRestored(id: ObjectId, context: PlanContext): boolean {
 }
 
 /**
- * Notes on a blocker that Lockstep does not update its target, so the gate will not open by itself.
+ * Adds a note to a blocker whose target Lockstep does not update, because that gate will not open
+ * by itself.
  */
 function withNote(blocker: Blocker, context: PlanContext): Blocker {
   const item = context.states.get(objectKey(blocker.to));
@@ -94,7 +95,7 @@ function withNote(blocker: Blocker, context: PlanContext): Blocker {
   return note === undefined ? blocker : { ...blocker, note };
 }
 
-/** Why the object is not updated whatever Git says; `undefined` if it is. */
+/** Why Lockstep does not update the object; `undefined` if it does. */
 function explainNotUpdated({ live, mode, skipping }: ObjectState): string | undefined {
   if (mode.mode === "off") return `its mode is off${originText(mode)}`;
   if (skipping.skip !== undefined) return explainSkip(skipping.skip);

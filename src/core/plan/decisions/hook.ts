@@ -13,10 +13,16 @@ import { runRules } from "../rules/rule.ts";
 import { decideGates } from "./gates.ts";
 import { completePlan, decideObject } from "./object.ts";
 
-/** A post hook waits for every main object, and the status has a size limit. */
+/**
+ * The most blockers reported for a hook. A post hook waits for every other object, and the status
+ * has a size limit.
+ */
 const BLOCKERS_MAX = 20;
 
-/** Plans one hook. A task is only ever created or deleted: it is never updated, and it has no drift. */
+/**
+ * Plans one hook. A task (a hook Job or Pod) is only created or deleted: it is never updated, and
+ * has no drift.
+ */
 export function decideHook(item: ObjectState, hook: Hook, context: PlanContext): ObjectPlan {
   const plan = planHook(item, context);
   const deleteAtMs = item.hook?.deleteAtMs ?? 0;
@@ -59,7 +65,10 @@ function planRun(item: ObjectState, context: PlanContext): ObjectPlan {
     : completePlan(item, context, { ...NOTHING_DECIDED, ...decision });
 }
 
-/** The previous run and its logs stay until the next run may start. A later pass creates that one. */
+/**
+ * Plans the delete of the previous run, which keeps its logs until the next run may start. A later
+ * pass creates the next run.
+ */
 function decideReplacement(item: ObjectState, context: PlanContext): Partial<Decision> | undefined {
   if (item.live === undefined) return undefined;
   const write = { kind: "change", desired: item.wanted } as const;

@@ -76,8 +76,8 @@ function withHeldStep(item: ObjectState, decision: Decision, { snapshot }: PlanC
 }
 
 /**
- * Any write gives up our ownership of unmanaged paths. Without a write, that is a step of its own.
- * It changes no value, so no gate holds it.
+ * Adds a step that gives up our ownership of unmanaged paths, unless a planned write does that
+ * anyway. The step changes no value, so no gate holds it.
  */
 function withOwnershipRelease(
   item: ObjectState,

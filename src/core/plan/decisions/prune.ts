@@ -22,7 +22,8 @@ export function decidePrune(context: PlanContext): readonly OrphanPlan[] {
   const { value: orphans, queries } = findOrphans(context);
   requestQueries(context, queries);
   const plans = decideOrphans(orphans, new Set(), context);
-  // A claim keeps its place in the order, because deleting it may need a storage driver that goes after it.
+  // A PersistentVolumeClaim keeps its place in the order, because deleting it may need a storage
+  // driver that is pruned after it.
   const inUse = new Set(
     plans.flatMap(({ ref: { id }, user }) =>
       user === undefined || id.kind === "PersistentVolumeClaim" ? [] : objectKey(id),
@@ -102,7 +103,10 @@ function explainCycles({ key }: Orphan, inputs: PruneInputs): readonly string[] 
   ];
 }
 
-/** The members of a cycle are deleted one after the other, sorted by key. */
+/**
+ * The members of the cycle that are deleted before this one. They are deleted one at a time, sorted
+ * by key.
+ */
 function findEarlierInCycle(
   key: ObjectKey,
   { keys }: OrphanCycle,
@@ -134,7 +138,7 @@ function describeTerminating(object: JsonObject): string {
 }
 
 /**
- * An orphan that cannot be read may still exist, so it keeps its place in the status and its
+ * Holds the orphans that cannot be read. They may still exist, so they stay in the status and the
  * history.
  */
 function holdUnreadable(context: PlanContext): readonly OrphanPlan[] {

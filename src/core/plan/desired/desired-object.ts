@@ -16,13 +16,16 @@ import type { StackRules } from "../model/snapshot.ts";
 
 /** An object as Lockstep applies it, with a hash for comparison. */
 export interface DesiredObject {
-  /** Without unmanaged paths. This is applied to an existing object. */
+  /** The body to apply to an existing object. It omits unmanaged paths. */
   readonly body: JsonObject;
-  /** With everything that Git sets. This is used for a create. */
+  /** The body of a create, with everything that Git sets. */
   readonly created: JsonObject;
   /** `body` plus the live values at unmanaged paths: what the object holds after the apply. */
   readonly expected: JsonObject;
-  /** Of `body` without the revision annotation, so that an unrelated commit changes nothing. */
+  /**
+   * The hash of `body` without the revision annotation, so that an unrelated commit changes
+   * nothing.
+   */
   readonly hash: string;
   /** The hash of `created`. It identifies a Job's run regardless of unmanaged paths. */
   readonly createdHash: string;
@@ -96,7 +99,10 @@ function withoutControlKeys(body: JsonObject, { skipLabels }: StackRules): JsonO
   return withoutKeys(bare, "labels", skipLabels);
 }
 
-/** A map that becomes empty is removed, so that the result equals a manifest that never had it. */
+/**
+ * Removes labels or annotations. A map that becomes empty is removed, so that the result equals a
+ * manifest that never had it.
+ */
 function withoutKeys(
   body: JsonObject,
   field: "labels" | "annotations",
@@ -146,7 +152,7 @@ export function withRestartMarks(
   };
 }
 
-/** A write to make unless a rule holds it. */
+/** A write that is planned unless a rule holds it. */
 export interface CandidateWrite {
   /** `change`: what Git wants now; `revert`: back to what was last applied. */
   readonly kind: "change" | "revert";
@@ -168,8 +174,8 @@ interface DataObject {
 }
 
 /**
- * The programs that filled a Secret or ConfigMap before Git gave it data. Afterwards their keys would look like any other
- * addition, so the apply that brings Git's first key records their names on the object.
+ * The field managers that filled a Secret or ConfigMap before Git gave it data. Afterwards their
+ * keys would look like drift, so the apply of Git's first key records their names on the object.
  */
 export function findDataWriters(
   { live, git, applied }: DataObject,
@@ -186,7 +192,10 @@ export function findDataWriters(
   return [...new Set(programs.map(({ manager }) => manager))].toSorted();
 }
 
-/** The hash stays the same, because the record alone is no reason to apply. */
+/**
+ * Adds the annotation that names the data writers. The hash stays the same, because the annotation
+ * alone is no reason to apply.
+ */
 export function withDataWriters(
   desired: DesiredObject,
   dataWriters: readonly string[],

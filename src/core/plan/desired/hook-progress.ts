@@ -1,9 +1,12 @@
 import { type Run } from "../../manifests/hooks/state.ts";
 import { type Verdict } from "../../rollout/verdict.ts";
 
-/** Where a hook stands in the current rollout. */
+/** The progress of a hook in the current rollout. */
 export interface HookProgress {
-  /** `idle`: not due. `unknown`: the occasion is not known. `managed`: a support object, reconciled like any other. */
+  /**
+   * `idle`: not due. `unknown`: it is unclear whether this is an install or an upgrade. `managed`:
+   * a hook that is not a Job or Pod, reconciled like any other object.
+   */
   readonly status: Run["status"] | "idle" | "unknown" | "managed";
   /** What gates see instead of the live object, which may belong to an earlier run. */
   readonly verdict?: Verdict;

@@ -23,11 +23,17 @@ interface HookRollout {
   readonly states: readonly ObjectState[];
   /** The hooks that other objects wait for. */
   readonly unfinished: ReadonlySet<ObjectKey>;
-  /** The text to record before any step is executed; `undefined` keeps the recorded one. */
+  /**
+   * The serialized hook state to store before any step is executed; `undefined` keeps the stored
+   * one.
+   */
   readonly state: string | undefined;
 }
 
-/** The only support objects that a delete policy removes. Other kinds may hold data or generated values. */
+/**
+ * The kinds, besides Jobs and Pods, that a delete policy removes. Other kinds may hold data or
+ * generated values.
+ */
 const DISPOSABLE_KINDS: ReadonlySet<string> = new Set([
   "ConfigMap",
   "ServiceAccount",
@@ -37,7 +43,7 @@ const DISPOSABLE_KINDS: ReadonlySet<string> = new Set([
   ),
 ]);
 
-/** Tells the planner which hooks are still to be applied, and what waits for them. */
+/** Determines which hooks are still to be applied, and which of them other objects wait for. */
 export function describeRollout(snapshot: Snapshot, states: ObjectStates): HookRollout {
   const { graph } = snapshot.desired;
   const order = graph.hooks;
@@ -153,7 +159,7 @@ interface SupportContext {
   readonly hasOpenTask: boolean;
   /** An install-only task has yet to complete. */
   readonly isInstalling: boolean;
-  /** What main objects depend on. */
+  /** The objects that non-hook objects depend on. */
   readonly used: ReadonlySet<ObjectKey>;
 }
 
@@ -191,7 +197,9 @@ function asDone(item: ObjectState, hook: HookProgress): ObjectState {
   return { ...item, ended: "complete", isPending: false, hook };
 }
 
-/** Forgets the previous run, so that creating the object is a change that obeys gates, not a revert. */
+/**
+ * Clears the previous run, so that creating the object is a change that obeys gates, not a revert.
+ */
 function asNew(item: ObjectState): ObjectState {
   const lastApplied =
     item.lastApplied.kind === "unreachable" ? item.lastApplied : ({ kind: "none" } as const);

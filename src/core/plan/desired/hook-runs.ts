@@ -86,7 +86,10 @@ function findOccasion(
     : "install";
 }
 
-/** Namespaces, CRDs and volumes outlive an uninstall, and early objects precede the install hooks: neither proves anything. */
+/**
+ * Whether a live object shows that the stack was installed before. Namespaces, CRDs and volumes do
+ * not, because they outlive an uninstall. Nor do objects that are applied before the install hooks.
+ */
 function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
   const object = findLive(key, snapshot);
   if (object === undefined) return false;
@@ -99,7 +102,7 @@ function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
 function findRun(item: ObjectState, hook: Hook, context: RunInputs): Run | undefined {
   const recorded = context.before?.runs.get(item.key);
   const last = recorded && observeRun(recorded, item, context.snapshot);
-  // An install hook that never completed is still owed after the next commit.
+  // An install hook that never completed is still due after the next commit.
   const isOutstanding =
     last !== undefined && last.status !== "complete" && hook.occasions.includes("install");
   if (!hook.occasions.includes(context.occasion) && !isOutstanding) {
@@ -113,7 +116,7 @@ function findDueRun(item: ObjectState, last: Run | undefined, context: RunInputs
   const content = contentFor(item.manifest, snapshot);
   if (last?.content === content && !(context.isRetry && hasFailed(last))) return last;
   if (isReadOnly(item) && !context.states.hasMainChange) return undefined;
-  // Chaining the ids tells runs apart when Git returns to earlier content.
+  // Including the previous id distinguishes runs when Git returns to earlier content.
   const id = shortDigest(snapshot, `${last?.id} ${content}`);
   const run: Run = { status: "pending", id, content, endedAtMs: 0 };
   return observeRun(
@@ -157,7 +160,10 @@ function observeStatus(run: Run, item: ObjectState, snapshot: Snapshot): Run["st
   return run.status === "running" && isCertain ? "lost" : run.status;
 }
 
-/** An install-only hook runs once however often the main objects change during the install. */
+/**
+ * The digest that makes a hook run again when it changes. For an install-only hook it omits the
+ * other objects, so the hook runs once however often they change during the install.
+ */
 function contentFor(manifest: Manifest, snapshot: Snapshot): string {
   const main =
     manifest.hook?.occasions.includes("upgrade") === true ? digestsOf(snapshot).main : "";
@@ -165,7 +171,7 @@ function contentFor(manifest: Manifest, snapshot: Snapshot): string {
 }
 
 interface Digests {
-  /** Of everything but the tasks. */
+  /** The digest of all manifests except hook Jobs and Pods. */
   readonly main: string;
   readonly all: string;
 }

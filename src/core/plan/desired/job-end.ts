@@ -7,7 +7,7 @@ import { conditionStatus } from "../../rollout/status-fields.ts";
 import type { ObjectHistory } from "../model/snapshot.ts";
 import type { DesiredObject } from "./desired-object.ts";
 
-/** Enough of the hash to tell the versions of one Job apart. */
+/** The length of the stored hash prefix. It is enough to distinguish the versions of one Job. */
 const HASH_LENGTH = 16;
 
 const JOB = "Job.batch";
@@ -35,10 +35,10 @@ export function findDeletedJobOutcome(
 }
 
 /**
- * Records the outcome of a Job that ended and was deleted between two passes, if it is the one that
- * was last applied and Git still has that manifest.
+ * Records the outcome of a Job that finished and was deleted between two passes, if it is the one
+ * that was last applied and Git still has that manifest.
  *
- * @param seen `isSame`: the last applied manifest is the current one. `last`: the Job as its delete
+ * @param job `isSame`: the last applied manifest is the current one. `last`: the Job as its delete
  * event showed it.
  */
 export function recordDeletedJob(

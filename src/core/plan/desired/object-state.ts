@@ -71,7 +71,7 @@ export interface ObjectState {
   readonly observation: Observation | undefined;
   readonly live: JsonObject | undefined;
   readonly owner: Owner;
-  /** Our own entry shows that this stack applied it; labels alone can be copied. */
+  /** Our Apply entry shows that this stack applied the object. Labels alone can be copied. */
   readonly isMember: boolean;
   /** Another stack owns it, and Git has no unused take-over annotation for it. */
   readonly isOwnedByOther: boolean;
@@ -102,7 +102,7 @@ export interface ObjectState {
 export interface RestartState {
   /** Sources whose content changed since the pods started. */
   readonly changed: readonly ObjectKey[];
-  /** Those of `changed` that were observed in the cluster, not predicted. */
+  /** The changed sources that were observed in the cluster, not predicted. */
   readonly live: readonly ObjectId[];
   /**
    * Sources that were absent and that a list by label would not show. They are read before the pods
@@ -255,7 +255,7 @@ function buildDesiredObjects(
 }
 
 /**
- * The watched edits apply only to the resourceVersion that the watch delivered. A fresh read may be
+ * The edits that the watch observed, if it delivered this resourceVersion. A fresh read may be
  * newer.
  */
 function findWatchedEdits(
@@ -319,7 +319,7 @@ function findAppliedRevision(seen: OwnedObject, { rules }: Snapshot): string {
   return readWrittenRevision(seen.live, appliedRevision, rules) ?? appliedRevision;
 }
 
-/** `undefined` until the manifest at that commit has been queried. */
+/** The manifest that was last applied; `undefined` until its commit has been queried. */
 function findAppliedManifest(
   manifest: Manifest,
   seen: {
@@ -376,8 +376,9 @@ export function readWrittenRevision(
 const RENDERED_PATH = metadataPath("annotations", CONTROL_KEYS.rendered);
 
 /**
- * The digest of the last applied manifest. Like the revision, it is taken from memory if another client has overwritten it:
- * `kubectl rollout undo` restores the annotations of an earlier ReplicaSet.
+ * The digest of the last applied manifest. Like the revision, it is taken from the history if
+ * another client has overwritten it: `kubectl rollout undo` restores the annotations of an earlier
+ * ReplicaSet.
  */
 export function readAppliedDigest(
   live: JsonObject | undefined,

@@ -70,7 +70,7 @@ export function withoutAllocatedAddresses(desired: JsonObject, live: JsonObject)
 
 const ADDRESSES: readonly string[] = ["clusterIP", "clusterIPs", "healthCheckNodePort"];
 
-/** The values as text. `None` is left out, because it allocates no address. */
+/** The addresses in a field, as strings. `None` is left out, because it allocates no address. */
 function textsIn(value: Json | undefined): readonly string[] {
   const values = Array.isArray(value) ? value : [value];
   return values.filter((each) => each !== undefined && each !== "None").map(String);
@@ -91,7 +91,7 @@ export function withoutPaths(body: JsonObject, paths: readonly FieldPath[]): Jso
   }, body);
 }
 
-/** `undefined` if nothing is left. */
+/** Removes one path from a value. Returns `undefined` if the value becomes empty. */
 function without(value: Json, [element, ...below]: FieldPath): Json | undefined {
   if (element === undefined) return undefined;
   const found = resolvePath(value, [element]);

@@ -171,9 +171,9 @@ export function needsRevert({ concerns, isRevertible }: FoundDrift): boolean {
 }
 
 /**
- * A field that a never applied object lacks is a pending change, not a removal. And if ownership is
- * still lost after our write, as when a proxy strips `managedFields`, writing again would never
- * end.
+ * Whether a difference is reported. A field that a never applied object lacks is a pending change,
+ * not a removal. Ownership that is still lost after our write, as when a proxy strips
+ * `managedFields`, is ignored, because rewriting would loop.
  */
 function isReportable(
   { concerns, drift }: FoundDrift,
@@ -206,8 +206,8 @@ function verifyLiveObject(subject: DriftSubject): VerificationResult | Missing {
 }
 
 /**
- * A real removal also ends our ownership. An owned field that is missing suggests a watch event
- * sent under the CRD's previous schema.
+ * Whether a custom resource lacks a field that we own. A real removal also ends our ownership, so
+ * this suggests a watch event sent under the CRD's previous schema.
  */
 function lacksOwnedField({ live, context }: DriftSubject): boolean {
   const own = isBuiltInKind(live) ? undefined : ownEntryOf(live, context.snapshot.rules.manager);
@@ -221,7 +221,7 @@ function isFreshlySeen({ item, context }: DriftSubject): boolean {
   return context.snapshot.freshlyRead.has(item.key);
 }
 
-/** Stands in for a result that these queries have yet to provide. */
+/** Returned in place of a result until these queries are answered. */
 interface Missing {
   readonly queries: readonly Query[];
 }
@@ -283,9 +283,9 @@ function driftInput(
 }
 
 /**
- * A foreign field that a new object also has is a default, which one dry-run create per desired
- * object reveals. Fields that are owned at another API version can be transferred once the object
- * was read at that version.
+ * Finds the drift, without server defaults. A foreign field that a new object also has is a
+ * default, which one dry-run create per desired object reveals. Fields that are owned at another
+ * API version can be transferred once the object was read at that version.
  */
 function findConfirmedDrift(
   input: DriftInput,
@@ -375,7 +375,10 @@ function isSameState(object: JsonObject, live: JsonObject): boolean {
   return resourceVersionOf(object) === resourceVersionOf(live) && uidOf(object) === uidOf(live);
 }
 
-/** `keyed` if the object may hold secret or generated values. An earlier render is not at hand, so it counts as one that does. */
+/**
+ * `keyed` if the object may hold secret or generated values. That is assumed for an earlier render,
+ * which is no longer available.
+ */
 function receiptKindOf({ manifest, live, history }: ObjectState): Verification["receipt"] {
   const isSecret =
     kindKey(manifest.id) === "Secret" ||
@@ -386,8 +389,9 @@ function receiptKindOf({ manifest, live, history }: ObjectState): Verification["
 }
 
 /**
- * An object gets no receipt while others hold some of its desired fields: their removal would not change the owned values. That
- * lasts until it is verified with other values.
+ * Chooses how the object's verification is stored. There is no receipt while other managers own
+ * some of its desired fields, because removing those would not change our owned values. That lasts
+ * until it is verified with other values.
  */
 export function chooseReceiptKind(
   item: ObjectState,

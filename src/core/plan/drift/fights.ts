@@ -50,7 +50,8 @@ function findForeignChanges(item: ObjectState, { found }: DriftDecision): readon
   const isGone = item.live === undefined && item.lastApplied.kind !== "none";
   if (isGone) return [foreignChangeOf(missingDrift(item.manifest.id))];
   const scope = revertScopeOf(item);
-  // Removing kubectl's annotation counts only once the object is ours: then a client keeps applying it.
+  // kubectl's last-applied annotation counts as a foreign change only after our first apply, when
+  // it shows that a client keeps applying the object.
   const drifts = found
     .filter((each) => needsRevert(each) && isInScope(each, scope))
     .filter((each) => item.lastApplied.kind !== "none" || !isLastApplied(each.drift.path))

@@ -27,7 +27,7 @@ export function revertScopeOf({
   return (mode.mode === "enforce" ? undefined : request?.scope) ?? "all";
 }
 
-/** Whether a user requested a revert that the mode alone would not make. */
+/** Whether a user requested a revert in a mode that does not revert by itself. */
 export function isRevertRequested({
   mode,
   request,
@@ -147,8 +147,8 @@ function asUnmanagedPath(path: FieldPath): UnmanagedPath {
 }
 
 /**
- * `observe` and `off` write nothing, and `create-only` only creates. A requested revert is written
- * in any mode.
+ * Whether the object's mode allows a write. `observe` and `off` write nothing, and `create-only`
+ * only creates. A requested revert is written in any mode.
  */
 export function isWritable(item: ObjectState): boolean {
   const { mode } = item.mode;

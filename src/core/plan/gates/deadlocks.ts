@@ -43,8 +43,8 @@ function findWaitCycles(context: PlanContext, orphans: readonly OrphanPlan[]): D
 }
 
 /**
- * Only a held downgrade can close a cycle. All other waits follow Git's acyclic edges, or start at
- * an orphan.
+ * Whether a downgrade is held, which is the only way to close a cycle. All other waits follow Git's
+ * acyclic edges, or start at an orphan.
  */
 function mayHaveCycle(context: PlanContext): boolean {
   return context.findPlans(waitsForDependent).length > 0;
@@ -92,7 +92,7 @@ function byTarget(a: PermanentWait, b: PermanentWait): number {
   return compareText(objectKey(a.target), objectKey(b.target));
 }
 
-/** By object. */
+/** The permanent waits of each object. */
 type Waits = ReadonlyMap<ObjectKey, readonly PermanentWait[]>;
 
 /**
@@ -160,14 +160,14 @@ function waitsOfOrphan(
   });
 }
 
-/** Only a new commit ends such a wait. */
+/** Whether the dependent's manifest refers to the orphan. Only a new commit ends that wait. */
 function isNeededInGit(id: ObjectId, by: ObjectKey, { edgesFrom }: PlanContext): boolean {
   return (edgesFrom.get(by) ?? []).some(({ target }) => objectKey(target) === objectKey(id));
 }
 
 /**
  * Whether a gate that waits for this target's change may open without it. That happens once the
- * change is a downgrade that waits for its dependents, so it takes a dependent that can still
+ * change is a downgrade that waits for its dependents, which requires a dependent that can still
  * change.
  *
  * @param stuck Objects for which no write is expected.

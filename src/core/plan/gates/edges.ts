@@ -26,10 +26,10 @@ export interface WriteEdges {
   readonly targets: readonly ResolvedEdge[];
   /** The objects that depend on this one in lockstep. */
   readonly dependents: readonly ResolvedEdge[];
-  /** One finding for each target. Empty for a revert, which only has to respect version skew. */
+  /** One result for each target. Empty for a revert, which only has to respect version skew. */
   readonly gates: readonly GateResult[];
   readonly skew: GateResult;
-  /** The external targets that the findings depend on. */
+  /** The external targets that the results depend on. */
   readonly externals: readonly ExternalLookup[];
   /** Reads of the rollout statuses that the endpoints lack. */
   readonly queries: readonly Query[];
@@ -116,7 +116,10 @@ export function findOverrides(item: ObjectState, context: PlanContext): Override
   };
 }
 
-/** Finding live dependents reads every other stack, which a new object or one without a version does not need. */
+/**
+ * The lockstep edges to the object. Finding live dependents reads every other stack, so it is
+ * skipped for a new object or one without a version.
+ */
 function findDependentEdges(
   { key }: ObjectState,
   context: PlanContext,

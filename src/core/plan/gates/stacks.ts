@@ -16,7 +16,10 @@ export function findStackBlockers(
   return { value: waits.map(({ blocker }) => blocker), queries: [] };
 }
 
-/** A restart is not a change from Git, and does not wait for other stacks. */
+/**
+ * The stacks of `dependsOn` that hold the object's change. A restart is not a change from Git, and
+ * does not wait for them.
+ */
 export function findChangeBlockers(
   { ref, restart }: ObjectState,
   context: PlanContext,

@@ -60,7 +60,7 @@ export class DecisionTable {
     }
   }
 
-  /** Includes the objects that are still undecided, because their timers are unknown. */
+  /** The objects whose timer has ended, and those still undecided, whose timers are unknown. */
   findExpired(nowMs: number): readonly Entry[] {
     const expired = [...this.#dirty];
     for (const [entry, expiryMs] of this.#expiriesMs) if (expiryMs <= nowMs) expired.push(entry);
@@ -77,7 +77,7 @@ export class DecisionTable {
     this.#ordered = ordered;
   }
 
-  /** Also adds the queries of all objects to the running computation. */
+  /** Returns the plans, and adds the queries of all objects to the running computation. */
   read(): Pick<Plan, "objects" | "active"> {
     for (const [, requests] of [...this.#requests].toSorted(([a], [b]) => byRank(a, b))) {
       this.#context.request(requests);
@@ -168,7 +168,10 @@ function findExpiry(
   return retryAtMs > nowMs ? Math.min(requeueAtMs, retryAtMs) : requeueAtMs;
 }
 
-/** Budgets for reverts and restarts change continuously until their window has passed. */
+/**
+ * Whether a fight or a restart is within its rate-limit window, during which its budget changes
+ * continuously.
+ */
 function isRateLimited(
   { nextHistory: { fights, restarts } }: ObjectPlan,
   { rules, nowMs }: Snapshot,

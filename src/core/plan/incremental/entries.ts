@@ -20,9 +20,9 @@ export interface Entry {
   /** The manifest at the revision that the live object was applied from, kept when a newer revision became active. */
   applied: { readonly revision: string; readonly manifest: Manifest } | undefined;
   described: ObjectState | undefined;
-  /** `described`, plus the progress of a hook. */
+  /** `initialState`, plus the progress of a hook. */
   base: ObjectState | undefined;
-  /** `base`, plus restarts. Only objects later in the order see it. */
+  /** `stateWithHooks`, plus restarts. Only objects later in the order see it. */
   marked: ObjectState | undefined;
   plan: ObjectPlan | undefined;
 }
@@ -55,7 +55,10 @@ export class Entries {
     return this.#byKey.get(key);
   }
 
-  /** @param described `undefined` for an object that Git no longer has. */
+  /**
+   * Stores an object's state and updates the indexes. The state is `undefined` if Git no longer has
+   * the object.
+   */
   describe(entry: Entry, described: ObjectState | undefined): void {
     const [before, applied] = [appliedRevisionOf(entry.described), appliedRevisionOf(described)];
     if (before !== undefined && before !== applied) this.#byApplied.delete(before, entry);
@@ -68,7 +71,10 @@ export class Entries {
     entry.described = described;
   }
 
-  /** A manifest of a revision that was active before, which saves a checkout of that revision. */
+  /**
+   * Looks up the retained manifest of a previously active revision, which saves a checkout of that
+   * revision.
+   */
   recall(key: string): Manifest | undefined {
     const entry = this.#byKey.get(subjectOf(key) ?? "");
     if (entry?.applied === undefined) return undefined;
@@ -157,7 +163,10 @@ function appliedRevisionOf(described: ObjectState | undefined): string | undefin
     : undefined;
 }
 
-/** Compares every map and set of the graph by object key, so that new ones are covered too. */
+/**
+ * The keys whose entries differ between two graphs. Every map and set of the graph is compared, so
+ * a new field needs no change here.
+ */
 function findGraphChanges(before: Graph, after: Graph): Set<unknown> {
   if (before === after) return new Set();
   const old = new Map<string, unknown>(Object.entries(before));

@@ -24,7 +24,10 @@ export class StateTable {
   readonly #findHooks = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(({ hook }) => hook !== undefined),
   );
-  /** Cached, because live autoscalers change far more often than Git. */
+  /**
+   * Finds the autoscalers in Git. It is cached, because live autoscalers change far more often than
+   * Git.
+   */
   readonly #findAutoscalers = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(({ id }) => isAutoscaler(id, this.#context.snapshot.rules.autoscalers)),
   );
@@ -75,8 +78,8 @@ export class StateTable {
   }
 
   /**
-   * A commit skips objects at rest, so their desired objects still name an earlier revision. This
-   * updates one before it is replanned.
+   * Rebuilds a state that still names an earlier revision, before the object is replanned. A commit
+   * does not rebuild the states of objects that it leaves unchanged.
    */
   restamp(entry: Entry): void {
     if (entry.described?.wanted.revision !== this.#desired?.revision) this.#describe(entry);
@@ -147,7 +150,10 @@ export class StateTable {
   }
 }
 
-/** The identity checks are a shortcut: comparing two versions of a live object would cost more than it can save. */
+/**
+ * Whether two states are equal. Observations and histories are compared by identity, because
+ * comparing two versions of a live object would cost more than it can save.
+ */
 export function isSameState(a: ObjectState | undefined, b: ObjectState): boolean {
   return a?.observation === b.observation && a?.history === b.history && dequal(a, b);
 }

@@ -57,7 +57,9 @@ export class Readers<Reader> {
   }
 }
 
-/** A map that logs each lookup. Iteration works too, but makes the reader run again for every plan. */
+/**
+ * A map that logs each lookup. Iteration works too, but the reader then runs again for every plan.
+ */
 export class TrackedMap<Key extends string, Value> implements ReadonlyMap<Key, Value> {
   readonly #log: ReadLog;
   readonly #find: (key: Key) => Value | undefined;

@@ -10,7 +10,7 @@ import { type Input, ReadLog, UNTRACKED } from "./reads.ts";
 import { TrackedContext } from "./tracked-context.ts";
 import { TrackedSnapshot } from "./tracked-snapshot.ts";
 
-/** Everything that the planner retains between plans, and the rules that say what is out of date. */
+/** Everything that the planner retains between plans, and the logic that invalidates it. */
 export class PlanState {
   readonly context: TrackedContext;
   readonly #entries = new Entries();
@@ -36,8 +36,8 @@ export class PlanState {
   }
 
   /**
-   * Takes in a snapshot: rebuilds the states of the affected objects, and marks their decisions as
-   * out of date.
+   * Loads a snapshot: rebuilds the states of the affected objects, and marks their decisions as out
+   * of date.
    */
   *observe(given: Snapshot, changed: Iterable<ObjectKey>): Generator<void, void> {
     const known = this.#desired;

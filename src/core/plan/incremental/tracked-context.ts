@@ -24,7 +24,9 @@ interface Result<Value> {
 /** The position at which no object is decided yet. */
 export const BEFORE_ALL = -1;
 
-/** A selection that falls this far behind, beyond the size of the stack, is no longer in use and is dropped. */
+/**
+ * A selection is dropped as unused once its stale keys exceed the size of the stack by this many.
+ */
 const STALE_KEYS_MAX = 1_000;
 
 /**
@@ -159,7 +161,7 @@ export class TrackedContext implements PlanContext {
     return findDifferentKeys(before, this.#edgesFrom);
   }
 
-  /** Computes the shared values that are in use again, and returns those that changed. */
+  /** Recomputes the shared values that are still in use, and returns those that changed. */
   refreshShared(isUsed: (input: Input) => boolean): readonly Input[] {
     const before = this.#shared;
     this.#shared = new Map();
@@ -213,7 +215,10 @@ export class TrackedContext implements PlanContext {
 /** The input that stands for the list of all gated edges. */
 export const ALL_EDGES: Input = "edges";
 
-/** The values that a selector finds among all objects. Only objects that changed are looked at again. */
+/**
+ * The values that a selector finds among all objects. The selector runs again only for objects that
+ * changed.
+ */
 class Selection<Value> {
   readonly #values = new Map<ObjectKey, Value>();
   #stale: Set<ObjectKey>;

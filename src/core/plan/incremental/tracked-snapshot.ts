@@ -18,7 +18,10 @@ export class TrackedSnapshot {
   /** The values of the unkeyed fields when they were read. */
   readonly #copies = new Map<keyof Snapshot, unknown>();
 
-  /** @param recall Manifests of earlier commits that take precedence over the snapshot's. */
+  /**
+   * @param findRetainedManifest Manifests of earlier commits that take precedence over the
+   * snapshot's.
+   */
   constructor(snapshot: Snapshot, log: ReadLog, recall: (key: string) => Manifest | undefined) {
     this.#snapshot = snapshot;
     this.#log = log;
@@ -151,7 +154,10 @@ export class TrackedSnapshot {
   });
 }
 
-/** Every object reads these, so logging them would say nothing. Time has timers, and a new revision is compared by object. */
+/**
+ * The fields whose reads are not logged, because every object reads them. Timers cover the time,
+ * and a new revision is compared object by object.
+ */
 function commonFields(snapshot: Snapshot): Partial<Snapshot> {
   const { nowMs, desired, rules, digest, memos, isSuspended = false } = snapshot;
   return { nowMs, desired, rules, digest, memos, isSuspended };
@@ -173,7 +179,9 @@ function unkeyedPart(snapshot: Snapshot, field: keyof Snapshot): unknown {
   return snapshot.otherStacks.map((each) => ({ ...each, ...untracked }));
 }
 
-/** The caller may change containers in place, but not their items. */
+/**
+ * Copies maps, sets and arrays, which the caller may change in place. Their items are immutable.
+ */
 function copyContainers(value: unknown): unknown {
   if (value instanceof Map) return new Map(value);
   if (value instanceof Set) return new Set(value);
@@ -184,7 +192,10 @@ function copyContainers(value: unknown): unknown {
   );
 }
 
-/** Class instances are compared by identity, because their private fields are invisible. */
+/**
+ * Compares two field values. Class instances are compared by identity, because their private fields
+ * are invisible.
+ */
 function isSameValue(a: unknown, b: unknown): boolean {
   if (a instanceof Map || a instanceof Set || Array.isArray(a)) return dequal(a, b);
   if (!isPlainObject(a) || !isPlainObject(b)) return a === b;

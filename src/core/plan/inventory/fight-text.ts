@@ -80,7 +80,10 @@ function writeObject(id: string, { whole, paths }: ObjectFights): readonly Store
   return [{ id, whole: writeFight(whole), paths: takeFitting(newest, PATHS_BYTES_MAX) }];
 }
 
-/** `seenMs` changes in every pass, so it is not stored. `lastMs` replaces it after a restart. */
+/**
+ * The stored form of a fight. `seenMs` changes in every pass, so it is omitted; `lastMs` replaces
+ * it after a restart.
+ */
 function writeFight(known: Fight): StoredFight {
   const { seenMs: _, slowed, managers, recentMs, ...rest } = known;
   return {

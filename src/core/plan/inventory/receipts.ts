@@ -4,9 +4,12 @@ import { encodeBytes } from "../../model/base/encoding.ts";
 import { compareText } from "../../model/base/text.ts";
 import type { ObjectKey } from "../../model/object/object-id.ts";
 
-/** In base64 characters, which gives 60 bits. */
+/** The length of a receipt in base64 characters, which gives 60 bits. */
 const RECEIPT_LENGTH = 10;
-/** This is 500 kB. Objects beyond the limit get a dry run after a restart. */
+/**
+ * The most receipts stored, 500 kB in total. Objects beyond the limit get a dry run after a
+ * restart.
+ */
 const RECEIPTS_MAX = 50_000;
 
 /**
@@ -82,7 +85,10 @@ export class Receipts {
     return this.#check;
   }
 
-  /** A drifted object keeps its receipt, which matches again after the revert. `undefined` forgets the object. */
+  /**
+   * Updates an object's receipt, or removes it for `undefined`. A drifted object keeps its receipt,
+   * which matches again after the revert.
+   */
   note(key: ObjectKey, verification: Verification | undefined): void {
     if (verification !== undefined && verification.verified === undefined) return;
     if (verification?.receipt === "keyed") this.#keyed.set(key, verification);

@@ -112,10 +112,10 @@ export function renderStateConfigMap(
   };
 }
 
-/** A ConfigMap holds 1 MiB; the rest is left for its keys. */
+/** The size limit for values. A ConfigMap holds 1 MiB, and the rest is left for its keys. */
 const DATA_BYTES_MAX = 1_000_000;
 
-/** Receipts only save requests, so they get the room that everything else leaves. */
+/** Adds as many receipts as still fit. They only save requests, so all other data comes first. */
 function withReceipts(text: string, data: JsonObject): JsonObject {
   const sizes = Object.values(data).map((each) => (typeof each === "string" ? utf8Size(each) : 0));
   const receipts = fitReceipts(
@@ -185,7 +185,7 @@ function renderJobEnds(ends: ReadonlyMap<string, JobEnd>): string {
     .join("\n");
 }
 
-/** Users can edit the ConfigMap, so invalid lines are skipped. */
+/** Parses the stored Job outcomes. Users can edit the ConfigMap, so invalid lines are skipped. */
 function readJobEnds(text: string): ReadonlyMap<string, JobEnd> {
   const ends = text.split("\n").flatMap((line): [string, JobEnd][] => {
     const [, key = "", outcome, desiredHash = ""] = JOB_END_LINE.exec(line) ?? [];
@@ -259,7 +259,7 @@ function renderSuspension(suspension: Suspension | undefined): JsonObject {
   return { suspendedSince: since, suspendedUntil: until, suspendedReason: reason };
 }
 
-/** The keys may have been written by another process, or by hand. */
+/** Parses a suspension. Its keys may have been written by another process, or by hand. */
 function readSuspension(text: (key: string) => string): Suspension | undefined {
   const since = text("suspendedSince");
   if (since === "") return undefined;
@@ -274,7 +274,10 @@ function isSameSuspension(a: Suspension | undefined, b: Suspension | undefined):
   return a?.since === b?.since && a?.until === b?.until && a?.reason === b?.reason;
 }
 
-/** Records a revision. A prune confirmation ends with its own revision; one for another commit may be for a tip not yet fetched. */
+/**
+ * Records a revision. A prune confirmation is cleared when its revision is replaced. One for
+ * another commit is kept, because that commit may not be fetched yet.
+ */
 export function withRevision(
   newest: StoredState,
   revision: string,

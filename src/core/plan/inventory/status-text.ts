@@ -5,7 +5,8 @@ import { type StackStatus, statusDocumentSchema } from "../../report/documents/s
 import { withoutReady } from "../../report/documents/status-predicates.ts";
 
 /**
- * A ConfigMap holds 1 MiB, so this leaves room for the other keys.
+ * The size limit for the status. A ConfigMap holds 1 MiB, so this leaves room for the other keys.
+ *
  * @see https://kubernetes.io/docs/concepts/configuration/configmap/#motivation
  */
 const STATUS_BYTES_MAX = 600_000;
@@ -51,12 +52,12 @@ export function isSameStatusText(a: string, b: string): boolean {
   return a === b || withoutWriteCount(a) === withoutWriteCount(b);
 }
 
-/** The count precedes all free text, so the first match is the right one. */
+/** Removes the write count. It precedes all free text, so the first match is the right one. */
 function withoutWriteCount(text: string): string {
   return text.replace(/"writes":\d+/, "");
 }
 
-/** People can edit the ConfigMap, so invalid text counts as no status. */
+/** Parses a stored status. Users can edit the ConfigMap, so invalid text counts as no status. */
 export function readStatus(text: string): StackStatus | undefined {
   const parsed = statusDocumentSchema.safeParse(parseJson(text));
   const status = parsed.data?.stacks[0];

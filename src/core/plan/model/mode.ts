@@ -25,10 +25,10 @@ export interface ModeRules {
 }
 
 /**
- * The most specific mode wins: the object's annotation, then its kind's, then the stack's. A stack
- * in mode `off` overrides all. An invalid annotation is ignored here, and fails validation
- * elsewhere. Another tool's mark can only restrict the mode, so it creates nothing in a stack that
- * observes.
+ * Chooses an object's mode. The most specific wins: the object's annotation, then its kind's, then
+ * the stack's. A stack in mode `off` overrides all. An invalid annotation is ignored here, and
+ * fails validation elsewhere. Another tool's mark can only restrict the mode, so it never causes a
+ * create in a stack in mode `observe`.
  */
 export function modeOf(
   manifest: { readonly id: ObjectId; readonly body: JsonObject },

@@ -118,7 +118,7 @@ export interface AcknowledgeStep {
   readonly live: JsonObject;
 }
 
-/** What a field diff is made from. Its values are not masked. */
+/** The inputs of a field diff. Its values are not masked. */
 export interface PendingChange {
   /** Only in a single pass such as a preview: the write, also if it is held, with the body to dry-run. */
   readonly step: WriteStep | undefined;
@@ -237,23 +237,23 @@ export interface OrphanPlan {
   /** The mode annotation of its last manifest in Git, if it is known. */
   readonly ownMode?: Mode | "none";
   readonly unappliedMark?: string;
-  /** Other stacks of the config for which it waits. */
+  /** The other stacks of the configuration that block this prune. */
   readonly behind: readonly string[];
-  /** The objects for which it waits, where nothing else is known to hold it. */
+  /** The objects that block this prune, if nothing else is known to hold it. */
   readonly waits?: readonly ObjectKey[];
   /** The pod or controller that holds it. */
   readonly user?: PodUser;
-  /** That pod is terminating, or its operator keeps it for a limited time. */
+  /** The pod that uses it is terminating, or is kept by its operator for a limited time. */
   readonly endsByItself?: boolean;
   /** Set if the object that it waits for cannot become ready while it exists. */
   readonly deadlock?: { readonly with: ObjectKey; readonly message: string } | undefined;
   /** When time alone may change this decision. */
   readonly requeueAtMs: number | undefined;
-  /** Also `undefined` for an orphan that is already terminating. */
+  /** The delete. It is `undefined` if the orphan is held, kept or already terminating. */
   readonly step: DeleteStep | undefined;
 }
 
-/** Stands in for the desired object's hash in the history of a rejected delete. */
+/** Replaces the desired object's hash in the history of a rejected delete. */
 export const DELETE_HASH = "delete";
 
 /** Whether the step only gives up ownership or records restart marks. */

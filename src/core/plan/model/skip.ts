@@ -36,7 +36,7 @@ export interface SkipFinding {
 export interface SkipRules {
   /** Whether a label on a live object may stop writes to it. */
   readonly allowSkip: boolean;
-  /** Keys of further labels that mean the same. */
+  /** The keys of further labels that act like the skip label. */
   readonly skipLabels: readonly string[];
   /** Lockstep's field manager and its earlier names. */
   readonly manager: string;
@@ -78,7 +78,10 @@ const STOPS_UPDATES: ReadonlySet<ProtectionMark["effect"]> = new Set([
   "unmanaged",
 ]);
 
-/** The label must be exactly `"true"`. It ends at `skip-until`; an invalid time does not end it. */
+/**
+ * Finds a skip label. Its value must be exactly `"true"`. The skip expires at `skip-until`, unless
+ * that time is invalid.
+ */
 function findLabelSkip(live: JsonObject, rules: SkipRules, nowMs: number): SkipFinding {
   const until = annotationOf(live, CONTROL_KEYS.skipUntil);
   const labels = [CONTROL_KEYS.skip, ...rules.skipLabels].flatMap((key) => {

@@ -47,9 +47,9 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly progressDeadlineMs: number;
   readonly unknownVersion: "hold" | "allow";
   readonly allow: readonly AllowRule[];
-  /** Paths that are reverted although Lockstep leaves them alone by default. */
+  /** Paths that are reverted although Lockstep ignores them by default. */
   readonly revertPaths: readonly string[];
-  /** Paths that other clients may set whatever Git says. */
+  /** Paths that other clients may set, even if Git sets them too. */
   readonly ignore: readonly IgnoreRule[];
   readonly associations: readonly Association[];
   /** The configured health rules and version paths, by kind. */
@@ -74,7 +74,7 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
 
 export interface StackWait {
   readonly blocker: Blocker;
-  /** Objects that must change before that stack can continue. */
+  /** Our objects that do not wait, because they must change before that stack can continue. */
   readonly exempt?: ReadonlySet<string>;
 }
 
@@ -278,7 +278,7 @@ export interface ObjectHistory {
   readonly verified: { readonly desiredHash: string; readonly ownedDigest: string } | undefined;
   /** Whether `verified` may be stored as a receipt, and in which form. See `Verification`. */
   readonly receipt?: Verification["receipt"];
-  /** uid when last applied or verified. */
+  /** The object's uid when it was last applied or verified. */
   readonly uid: string;
   /** The commit of the last apply, for when the object is gone. */
   readonly appliedRevision: string;
@@ -416,8 +416,8 @@ function withRule(rollout: RolloutStatus, rule: HealthRule): RolloutStatus {
 }
 
 /**
- * A repeated dry run counts as a change even with the same outcome, because each rejection extends
- * the backoff.
+ * Whether two histories are equal. A repeated dry run counts as a change even with the same
+ * outcome, because each rejection extends the backoff.
  */
 export function isSameHistory(a: ObjectHistory | undefined, b: ObjectHistory): boolean {
   return a?.preflight === b.preflight && dequal(a, b);
@@ -443,7 +443,10 @@ export interface PodUser {
 
 /** Restart marks that are kept in memory, because the workload is not written. */
 export interface RecordedSources {
-  /** The marks that the workload carried at the time. If those change, they replace `marks`. */
+  /**
+   * The marks that the live workload had at the time, serialized. If those change, they replace
+   * `marks`.
+   */
   readonly carried: string;
   readonly marks: RestartMarks;
 }

@@ -57,7 +57,10 @@ export function findDeleteProtection(object: JsonObject): string | undefined {
   return findPruneBan(object) ?? (mark && `${describeMark(mark)} allows only a confirmed prune`);
 }
 
-/** A held or rejected change must not cost an object the protection that Git gave it. */
+/**
+ * The delete protection that the manifest has and the live object lacks. It must still count if the
+ * change that adds it is held or rejected.
+ */
 export function findUnappliedProtection(
   manifest: JsonObject,
   live: JsonObject,
@@ -66,7 +69,10 @@ export function findUnappliedProtection(
   return mark === undefined || mark === findDeleteProtection(live) ? undefined : mark;
 }
 
-/** Any value of Lockstep's own annotation counts, because its author meant to keep the object. */
+/**
+ * The mark that forbids pruning the object. Any value of Lockstep's own annotation counts, because
+ * its author meant to keep the object.
+ */
 function findPruneBan(object: JsonObject): string | undefined {
   const own = { field: "annotations", key: CONTROL_KEYS.prune } as const;
   const mark =

@@ -23,8 +23,8 @@ export type Owner =
   | { readonly kind: "other"; readonly name: string; readonly partOf: string };
 
 /**
- * The part-of label decides. A take-over writes both labels, so a change of only the stack label is
- * drift, and must not end the object's protection.
+ * Finds the owner by the part-of label. A take-over writes both labels, so a change of only the
+ * stack label is drift, and does not change the owner.
  */
 export function findOwner(live: JsonObject, rules: StackRules): Owner {
   const partOf = labelOf(live, CONTROL_KEYS.partOf);
@@ -51,10 +51,10 @@ export type TakeOver =
   | { readonly kind: "asking"; readonly commits: readonly string[] };
 
 /**
- * The take-over annotation names the current owner and works once. It is used up by any commit that
- * was applied with it, by this agent or by another that reads this repository. Otherwise two stacks
- * with the annotation would take the object from each other for ever. Removing the annotation
- * resets this.
+ * Decides whether this stack takes the object over. The take-over annotation names the current
+ * owner and works once. It is used up by any commit that was applied with it, by this agent or by
+ * another that reads this repository. Otherwise two stacks with the annotation would take the
+ * object from each other for ever. Removing the annotation resets this.
  */
 export function findTakeOver(
   manifest: Manifest,
@@ -137,7 +137,7 @@ export function findUnlabelledOwner(
 interface OtherAgent {
   /** For messages: `Flux (Kustomization flux-system/apps)`. */
   readonly name: string;
-  /** The command that suspends it; empty if its labels do not say enough. */
+  /** The command that suspends the tool; empty if the labels do not identify what to suspend. */
   readonly command: string;
 }
 
@@ -187,7 +187,7 @@ function findArgo(live: JsonObject, manifest: JsonObject): OtherAgent | undefine
   };
 }
 
-/** Many tools set the instance label, so it counts only if Argo CD's field manager owns it. */
+/** The instance label, if Argo CD's field manager owns it. Many other tools set it too. */
 function findArgoInstanceLabel(live: JsonObject): string | undefined {
   const label = labelOf(live, INSTANCE);
   if (label === undefined) return undefined;
@@ -198,7 +198,7 @@ function findArgoInstanceLabel(live: JsonObject): string | undefined {
   return isSetByArgo ? label : undefined;
 }
 
-/** The text is untrusted, so only a plain name may go into a suggested command. */
+/** Whether untrusted text is a plain name, which is safe in a suggested command. */
 function isName(text: string): boolean {
   return /^[a-z0-9][a-z0-9._-]{0,252}$/.test(text);
 }

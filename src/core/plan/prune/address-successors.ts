@@ -9,8 +9,9 @@ import type { Dependents, Orphan } from "./dependents.ts";
 import { findHeldBehind } from "./unfinished-rollouts.ts";
 
 /**
- * For each dropped Service, the Service in Git that is rejected only because it needs the same node port or cluster IP.
- * Whatever moves from the old one to the new one is held until the old one is gone, so it must not hold that delete.
+ * For each orphaned Service, the Service in Git that is rejected only because it needs the same
+ * node port or cluster IP. Objects that switch to the new Service are held until the old one is
+ * gone, so they must not hold its prune.
  */
 export function findAddressSuccessors(
   prunable: readonly Orphan[],
@@ -31,7 +32,8 @@ export function findAddressSuccessors(
       (body, { object }) => withoutAllocatedAddresses(body, object),
       created,
     );
-    // A Service in use is not given up for one that the server would reject anyway.
+    // Delete the old Service only if the API server would accept the new one without those
+    // addresses.
     const probe = probeRecreation(item, { ...item.wanted, created: free }, context);
     queries.push(...probe.queries);
     if (probe.value?.kind !== "clean") continue;

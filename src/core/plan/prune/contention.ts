@@ -12,10 +12,11 @@ import { findLive } from "../model/snapshot.ts";
 import { findUsedKeys } from "./pod-use.ts";
 
 /**
- * Whether a workload's new pods lack only a host port or a volume that the orphan's pods hold. The two cannot run side by
- * side, so the orphan has to go first.
+ * Whether a workload's new pods lack only a host port or a volume that the orphan's pods hold. The
+ * two cannot run side by side, so the orphan has to be deleted first.
  *
- * @see https://github.com/kubernetes/kubernetes/tree/master/pkg/scheduler/framework/plugins for the messages
+ * @see https://github.com/kubernetes/kubernetes/tree/master/pkg/scheduler/framework/plugins for the
+ * messages
  */
 export function needsResourceOf(
   plan: ObjectPlan,

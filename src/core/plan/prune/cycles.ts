@@ -8,13 +8,13 @@ import type { OtherStack } from "../model/snapshot.ts";
 import type { Dependents } from "./dependents.ts";
 
 /**
- * Orphans that all depend on each other, directly or not. None can go first, so they are deleted
- * together.
+ * Orphans that all depend on each other, directly or not. None can be deleted first, so they are
+ * deleted together.
  */
 export interface OrphanCycle {
-  /** Sorted. */
+  /** The members, sorted. */
   readonly keys: readonly ObjectKey[];
-  /** A cycle in it: `A → B (origin) → A (origin)`. */
+  /** One cycle among them, for messages: `A → B (origin) → A (origin)`. */
   readonly text: string;
 }
 
@@ -60,10 +60,10 @@ type Waiting = ReadonlyMap<ObjectKey, readonly ObjectKey[]>;
 
 /**
  * The orphans that are deleted first to break a cycle across stacks, whose members wait only for
- * each other. The one with the lowest key goes first. Each stack computes this alone, from the
- * waits of the others' last passes.
+ * each other. The lowest key is chosen. Each stack computes this alone, from the waits of the
+ * others' last passes.
  *
- * @param own All orphans of this stack that are not kept.
+ * @param ownWaits All orphans of this stack that are not kept.
  */
 export function findCycleBreakers(
   own: Waiting,
@@ -81,7 +81,9 @@ export function findCycleBreakers(
   return new Set(breakers.filter((key) => (own.get(key) ?? []).length > 0));
 }
 
-/** Leaves out objects that are back in that stack's Git since its last pass. */
+/**
+ * The waits of another stack's orphans, except those that are back in its Git since its last pass.
+ */
 function findWaiting({ keys, waiting, rollouts }: OtherStack): [ObjectKey, readonly ObjectKey[]][] {
   if (keys === undefined) return [];
   return [...waiting].filter(([key]) => !keys.has(key) && rollouts?.has(key) === true);

@@ -41,7 +41,7 @@ export interface LiveDependent {
   readonly origin: string;
 }
 
-/** By orphan. */
+/** The dependents of each orphan. */
 export type Dependents = ReadonlyMap<ObjectKey, readonly LiveDependent[]>;
 
 /** The dependents of all orphans. */
@@ -66,7 +66,7 @@ export function findLiveDependents(
     manifests,
     associations,
   ]);
-  // An orphan can be held for days, and this builds graphs of the whole stack.
+  // Cached, because an orphan can be held for days, and this builds graphs of the whole stack.
   return context.reuse(indexDependents, [live, desired, rules, ...others, ...orphans.keys()], () =>
     indexDependents(context, live, orphans),
   );
@@ -170,7 +170,10 @@ interface LiveObject extends GraphObject {
   readonly isFinished: boolean;
 }
 
-/** Leaves out the fields that a status update changes, none of which creates an edge. */
+/**
+ * Selects a live object without the fields that a status update changes. None of those creates an
+ * edge.
+ */
 function selectLive(key: ObjectKey, { snapshot }: PlanContext): LiveObject | undefined {
   const live = findLive(key, snapshot);
   if (live === undefined) return undefined;
@@ -181,8 +184,8 @@ function selectLive(key: ObjectKey, { snapshot }: PlanContext): LiveObject | und
 }
 
 /**
- * Leaves out the order that these orphans ask for, but not their references. An orphan that pods hold cannot go first, and
- * those pods may belong to an orphan that is ordered after it.
+ * Removes the ordering edges of these orphans, and keeps their references. An orphan that pods use
+ * cannot be deleted first, and those pods may belong to an orphan that is ordered after it.
  */
 export function withoutOrderingEdgesOf(
   keys: ReadonlySet<ObjectKey>,
@@ -209,8 +212,9 @@ const SUPPORT_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Makes dropped workloads and their permissions wait for dropped custom resources that have a finalizer. It is unknown
- * which workload is the operator, and without the operator the finalizer stays for ever. Adds no cycle.
+ * Adds waits of orphaned workloads and their permissions for orphaned custom resources that have a
+ * finalizer. It is unknown which workload is the operator, and without the operator the finalizer
+ * is never removed. Adds no cycle.
  *
  * @param prunable The orphans that are to be deleted.
  */
@@ -221,8 +225,8 @@ export function waitForFinalizers(dependents: Dependents, prunable: readonly Orp
   for (const key of earlier) {
     for (const { id } of dependents.get(key) ?? []) earlier.add(objectKey(id));
   }
-  // An orphan that must go before some of these resources may wait only for one that has no
-  // dependents.
+  // To avoid a cycle, an orphan that must be deleted before some of these resources waits only for
+  // one that has no dependents.
   const free = finalized.find(({ key }) => (dependents.get(key) ?? []).length === 0);
   const namespaces = new Set(
     prunable
@@ -239,7 +243,10 @@ export function waitForFinalizers(dependents: Dependents, prunable: readonly Orp
   return result;
 }
 
-/** Deleting a CRD deletes all of its resources, including those that were never in Git. */
+/**
+ * Whether deleting the object needs a running operator. That includes a CRD, whose delete removes
+ * all of its resources, even those that were never in Git.
+ */
 function needsController(object: JsonObject): boolean {
   if (isBuiltInKind(object)) return idOf(object).kind === "CustomResourceDefinition";
   return listAt(object, "metadata", "finalizers").some((each) => !COLLECTOR_FINALIZERS.has(each));

@@ -76,7 +76,7 @@ function carriesTraffic(body: JsonObject): boolean {
   return isKind(body, "Service") || isKind(body, INGRESS) || podLabelsOf(body) !== undefined;
 }
 
-/** A workload without a ready pod has nothing to hand over. */
+/** Whether the object serves traffic now. A workload without a ready pod does not. */
 function isServing(object: JsonObject, context: PlanContext): boolean {
   if (!carriesTraffic(object)) return false;
   const counts = ["readyReplicas", "numberReady"].map((name) => statusCount(object, name) ?? 0);
@@ -101,7 +101,10 @@ function findFirstUnready(
   return withoutQueries(undefined);
 }
 
-/** A dropped Ingress, Service and workload stay together, so each inherits the successors of the one in front of it. */
+/**
+ * The objects in Git that take over an orphan's traffic. An orphaned Ingress, Service and workload
+ * are kept together, so each inherits the successors of the one that routes to it.
+ */
 function findSuccessors(orphan: JsonObject, routes: Routes): Queried<readonly Manifest[]> {
   const { wanted, dropped } = routes;
   if (isKind(orphan, INGRESS)) {
@@ -133,7 +136,10 @@ function findSuccessors(orphan: JsonObject, routes: Routes): Queried<readonly Ma
   ]);
 }
 
-/** The Service may have changed its selector in the commit that dropped the workload. */
+/**
+ * The workloads that a Service in Git selects, if it also selects or selected the orphaned
+ * workload. Its selector may have changed in the commit that removed that workload.
+ */
 function findBehindSameService(
   { id, body }: Manifest,
   workload: JsonObject,
@@ -164,7 +170,10 @@ function findBehindSameService(
   };
 }
 
-/** One that is rejected, or asks for the same address, may be waiting for the orphan's port or address. */
+/**
+ * Whether a LoadBalancer Service replaces the orphaned one. It does not count if it is rejected or
+ * asks for the same address, because it may be waiting for the orphan's port or address.
+ */
 function isNewLoadBalancer(
   { id, body }: Manifest,
   orphan: JsonObject,
@@ -192,7 +201,10 @@ function selects(matchLabels: JsonObject | undefined, workload: JsonObject): boo
   return isSelected(podLabelsOf(workload), { matchLabels });
 }
 
-/** Of pods that keep running. A custom resource that takes its template from elsewhere has only a selector. */
+/**
+ * The labels of a workload's long-running pods. A custom resource that takes its template from
+ * elsewhere has only a selector.
+ */
 function podLabelsOf(body: JsonObject): JsonObject | undefined {
   const family = workloadFamilyOf(body);
   if (family === "Job" || family === "CronJob") return undefined;

@@ -25,14 +25,14 @@ export interface PruneInputs extends OrphanGraph {
   readonly orderError: string | undefined;
   /** Reads without which `dependents` is provisional. */
   readonly queries: readonly Query[];
-  /** A hook that has not completed. */
+  /** The reason to hold prunes for a hook that has not completed. */
   readonly hook: string | undefined;
   readonly limitError: string | undefined;
   /** The object in Git whose rollout may use the orphan. */
   readonly unsettled: (orphan: Orphan) => Queried<ObjectPlan | undefined>;
   /** The object in Git that replaces the orphan and cannot serve yet. */
   readonly unready: (orphan: Orphan) => Queried<ObjectPlan | undefined>;
-  /** The orphans that go first to break a cycle across stacks. Computed on first use. */
+  /** The orphans that are deleted first to break a cycle across stacks. Computed on first use. */
   readonly cycleBreakers: () => ReadonlySet<ObjectKey>;
 }
 

@@ -44,7 +44,7 @@ const RENAMED_KINDS: ReadonlySet<string> = new Set(["ConfigMap", "Secret", "Job.
 /** @see https://github.com/kubernetes-sigs/kustomize/blob/master/api/hasher/hasher.go */
 const KUSTOMIZE_HASH = /-[24-9bcdfghkmt]{10}$/;
 
-/** A checksum, revision or version. */
+/** A name suffix that looks like a checksum, revision or version. */
 const GENERATED_SUFFIX = /[-.](?:[a-z]*\d[a-z\d]*|[a-f]{5,})(?:[-.]\d+)*$/;
 
 /**

@@ -95,8 +95,8 @@ const RESTRICTIONS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * An absent object or one of another stack has no pods of ours, unless this plan restores it from
- * an earlier commit.
+ * Whether the object may run pods of this stack. An absent object or one of another stack does not,
+ * unless this plan restores it from an earlier commit.
  */
 function hasOwnPods({ ref, step }: ObjectPlan, { states, snapshot }: PlanContext): boolean {
   const item = states.get(objectKey(ref.id));
@@ -142,7 +142,10 @@ function mayBeBehind({ ref }: ObjectPlan, { snapshot }: PlanContext): boolean {
   return rollout !== undefined && mayRunOlderSpec(rollout);
 }
 
-/** Applied and unhealthy, with nothing older known to run. For a custom resource, `findPossibleUse` looks closer. */
+/**
+ * Whether the object is applied and unhealthy, with nothing older known to run. `findPossibleUse`
+ * checks custom resources further.
+ */
 function isOnlyUnready(
   { ref, phase, error, version }: ObjectPlan,
   { snapshot }: PlanContext,
@@ -181,7 +184,10 @@ export function findFirstUnread(
   return { value: plans.find((_, index) => reads[index]?.length !== 0), queries: reads.flat() };
 }
 
-/** Its change is never applied, so the live object shows what it uses. */
+/**
+ * Whether the object is in mode `observe` and not written, so that the live object shows what it
+ * uses.
+ */
 function isOnlyObserved({ mode, step }: ObjectPlan): boolean {
   return mode.mode === "observe" && step === undefined;
 }
@@ -240,7 +246,10 @@ function findWorkloadUse(
   return mayRunOlderSpec(rollout) ? findEarlierUse(plan, orphan, context) : undefined;
 }
 
-/** A StatefulSet recreates a missing pod from its previous revision, whose template no listed object shows. */
+/**
+ * Whether a workload may still create a pod from an older template. A StatefulSet recreates a
+ * missing pod from its previous revision, whose template no listed object shows.
+ */
 function mayCreateOlderPod(rollout: RolloutStatus): boolean {
   const { object } = rollout;
   if (!isObserved(rollout)) return true;
@@ -313,11 +322,14 @@ function findOperatorPodUse(
   if (pods.some((pod) => mayBelongTo(pod, ref.id, context))) {
     return useIf(!USED_BY_PODS.has(kindKey(orphan)));
   }
-  // A running version without pods means that it runs where we cannot see it.
+  // It reports a running version but has no pods here, so they run where we cannot list them.
   return useIf(version.running.length > 0);
 }
 
-/** Not every operator sets owner references, but pods are named or labelled after their resource. */
+/**
+ * Whether a pod may belong to a custom resource. Not every operator sets owner references, but pods
+ * are named or labelled after their resource.
+ */
 function mayBelongTo(pod: JsonObject, resource: ObjectId, { states }: PlanContext): boolean {
   const { name, namespace } = idOf(pod);
   const owners = listAt(pod, "metadata", "ownerReferences").map((each) =>

@@ -76,7 +76,7 @@ function isUnmarked({ bySlot, uids }: RestartMarks): boolean {
 interface RestartInputs {
   readonly item: ObjectState;
   readonly template: readonly string[];
-  /** `undefined` if the workload is absent. */
+  /** The marks on the live workload; `undefined` if it is absent. */
   readonly present: RestartMarks | undefined;
   readonly seen: readonly ObservedSource[];
   readonly labelOnly: readonly ConfigSource[];
@@ -108,8 +108,9 @@ function applyRestartDecision(inputs: RestartInputs, context: PlanContext): Obje
 }
 
 /**
- * The first apply of a workload restarts nothing. For one that was never applied and is not
- * enforced, this still reports the sources that changed since they were first observed.
+ * The decision on sources to report. The first apply of a workload restarts nothing, but for a
+ * workload that was never applied and is not enforced, sources that changed since they were first
+ * observed are still reported.
  */
 function observeSources(
   inputs: RestartInputs,
@@ -135,8 +136,8 @@ const NOT_DUE = {
 } as const;
 
 /**
- * A change from Git includes the new content at once, as this pass will leave it. Otherwise the
- * restart waits for further changes.
+ * Decides when the restart is due. A change from Git includes the new content at once, as it will
+ * be after this pass. Otherwise the restart waits for further changes.
  */
 function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
   const { item, seen } = inputs;
@@ -165,7 +166,10 @@ function findRestartDeferral(
   return findDeferredUntil(history.restarts, changed, at);
 }
 
-/** A workload that was never applied takes the current content as its baseline. */
+/**
+ * The marks to compare the sources with. A workload that was never applied takes the current
+ * content as its baseline.
+ */
 function findKnownMarks({ item, present }: RestartInputs): RestartMarks | undefined {
   if (item.lastApplied.kind === "known") {
     return recallSources(item.history.recordedSources, present);

@@ -86,7 +86,7 @@ function findState(
     : withoutQueries(stateOfRead(read.observation, consumer.item, context));
 }
 
-/** A source that is in Git is watched whatever its labels are. */
+/** The source as a watch shows it. A source that is in Git is watched whatever its labels are. */
 function findWatched(key: ObjectKey, { states, snapshot }: PlanContext): JsonObject | undefined {
   return snapshot.sources?.followed.get(key) ?? states.get(key)?.live;
 }
@@ -149,8 +149,9 @@ function isWatched(object: JsonObject, item: ObjectState, { snapshot }: PlanCont
 }
 
 /**
- * A list by label cannot tell a deleted source from an unlabelled one. A direct read is worthwhile
- * for a source that was watched before, and for an optional one.
+ * Whether to read a source by name, because a list by label cannot distinguish a deleted source
+ * from an unlabelled one. That is worthwhile for a source that was watched before, and for an
+ * optional one.
  */
 function needsDirectRead(
   used: UsedConfigSource,

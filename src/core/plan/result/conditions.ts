@@ -49,7 +49,10 @@ export function describeConditions(
   ];
 }
 
-/** A pod that cannot be scheduled or created stalls a workload only at the progress deadline, but it is named at once. */
+/**
+ * Reports a pod that cannot be scheduled or created. It stalls the workload only at the progress
+ * deadline, but is reported at once.
+ */
 export function describeStuckPod(
   { key }: ObjectState,
   { phase, progress }: PhaseDecision,
@@ -57,7 +60,7 @@ export function describeStuckPod(
 ): readonly Condition[] {
   if (phase !== "ApplyingChanges" || progress === undefined) return [];
   const rollout = snapshot.rollouts.get(key);
-  // The phase of a custom resource already says what it waits for.
+  // A custom resource already has a `Waiting` condition.
   if (rollout === undefined || !isBuiltInKind(rollout.object)) return [];
   const cause = findStallCause(rollout);
   return cause === undefined ? [] : [{ type: "Waiting", message: explainCause(cause) }];
@@ -89,7 +92,10 @@ function otherAgentConditions({ live, manifest, mode, owner }: ObjectState): rea
   return [{ type: "OtherAgent", message }];
 }
 
-/** Without our label an object is not a member, and would not be pruned. */
+/**
+ * Warns that our labels are stripped from the object, which is then not a member and would not be
+ * pruned.
+ */
 function unmarkedConditions(item: ObjectState, decision: Decision): readonly Condition[] {
   const { lastApplied, live, mode, owner, skipping } = item;
   const isUnenforced =
@@ -103,7 +109,10 @@ function unmarkedConditions(item: ObjectState, decision: Decision): readonly Con
   return [{ type: "Unmarked", message }];
 }
 
-/** Drift is reverted to the last applied state. Without that, only the pending change could undo an edit. */
+/**
+ * Warns that drift cannot be reverted, because the last applied state is lost and the pending
+ * change is held.
+ */
 function unprotectedConditions(
   { lastApplied, mode }: ObjectState,
   { blockers, error }: Decision,

@@ -54,15 +54,18 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
 }
 
 /**
- * A client that set a value before Git adopted it keeps co-owning the field, which is not drift. A
- * tool that applies the same fields is still reported. Either way, the field is taken over when Git
- * drops it.
+ * Whether the drift is only co-ownership by a client that set the value before Git adopted it. That
+ * is not reported, unlike a tool that applies the same fields. Either way, the field is taken over
+ * when Git drops it.
  */
 function isFormerEditor({ class: kind, operation, manager }: Drift): boolean {
   return kind === "coowned" && (operation === "Update" || isPersonLike(manager, []));
 }
 
-/** The write removes kubectl's annotation and takes its fields over. Neither is a difference from Git. */
+/**
+ * Whether the drift is a leftover of a client-side `kubectl apply`: its annotation, or its field
+ * ownership. The write cleans up both, and neither is a difference from Git.
+ */
 function isLeftByClientSideApply({ class: kind, manager, path }: Drift): boolean {
   return isLastApplied(path) || (kind === "legacy" && manager === "kubectl-client-side-apply");
 }
@@ -84,8 +87,8 @@ function isAdopted(
 }
 
 /**
- * For an object that is not enforced, the last applied state may be long outdated. Its drift is
- * described against the current manifest, which is also what adopting it would edit.
+ * Describes drift against the current manifest if the object is not enforced. Its last applied
+ * state may be long outdated, and the manifest is what adopting the drift would edit.
  */
 function compareWithGit(found: FoundDrift, item: ObjectState): FoundDrift {
   const git = findGitBaseline(item);
@@ -127,14 +130,16 @@ function markPodRollouts(
   );
 }
 
-/** An observed drift names the mode that leaves it unreverted. */
+/**
+ * Pairs a drift with its action. An observed drift also names the mode that leaves it unreverted.
+ */
 function plannedDrift(drift: Drift, action: DriftAction, item: ObjectState): PlannedDrift {
   const { mode } = item.mode;
   const isUnenforced = action === "observed" && (mode === "observe" || mode === "create-only");
   return isUnenforced ? { drift, action, mode } : { drift, action };
 }
 
-/** Mode `create-only` also recreates a deleted object. */
+/** What happens to a deleted object. Mode `create-only` recreates it too. */
 function actionOfMissing(decision: Decision, item: ObjectState): DriftAction {
   if (decision.isSkipped) return "skipped";
   if (item.mode.mode === "observe") return "observed";

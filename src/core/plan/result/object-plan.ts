@@ -171,7 +171,10 @@ function chooseAction(item: ObjectState, decision: Decision): ObjectAction {
   return item.restart.waitsForSource ? "apply" : "revert";
 }
 
-/** This pass writes its Secrets or ConfigMaps, and the next one restarts it. */
+/**
+ * `restart` if this pass writes the workload's Secrets or ConfigMaps, so that the next pass
+ * restarts it.
+ */
 function restartAfter({ mode, restart }: ObjectState): ObjectAction | undefined {
   return mode.mode === "enforce" && restart.predicted.length > 0 ? "restart" : undefined;
 }

@@ -61,8 +61,8 @@ export function choosePhase(
 }
 
 /**
- * A manual step that blocks the rollout becomes the cause of a stall, unless a pod of the new
- * template has failed.
+ * Adds the manual steps as conditions. A step that blocks the rollout becomes the cause of a stall
+ * instead, unless a pod of the new template has failed.
  */
 function withManualSteps(decision: PhaseDecision, steps: readonly ManualStep[]): PhaseDecision {
   if (steps.length === 0) return decision;
@@ -81,7 +81,9 @@ function plainPhase(phase: Phase): PhaseDecision {
   return { phase, cause: undefined, conditions: [], progress: undefined, requeueAtMs: undefined };
 }
 
-/** A failed Job opens no gate until its manifest changes. */
+/**
+ * The phase of a finished and deleted Job. A failed one opens no gate until its manifest changes.
+ */
 function endedPhase(ended: NonNullable<ObjectState["ended"]>): PhaseDecision {
   if (ended === "complete") return plainPhase("Done");
   const message = "it failed and was deleted; it runs again when its manifest changes in Git";

@@ -13,7 +13,7 @@ import type { ObjectState } from "../desired/object-state.ts";
  */
 const ERROR_GRACE_MS = 10_000;
 
-/** `managedFields` has whole seconds. */
+/** Added to times from `managedFields`, which are rounded down to whole seconds. */
 const ROUNDING_MS = 1_000;
 
 export type Unready = Exclude<Verdict, { kind: "ok" }>;
@@ -26,8 +26,8 @@ export function findFailureTime(
 ): number | undefined {
   if (verdict.kind !== "failed") return undefined;
   if (isBuiltInKind(object)) return knownMs ?? nowMs;
-  // A command that makes a single pass has no history, so the failure is assumed to have started at
-  // the resource's last write.
+  // A single-pass command has no history, so the failure is assumed to have started at the
+  // resource's last write.
   const sinceMs = Math.min(nowMs, (findWriteTime(object) ?? nowMs) + ROUNDING_MS);
   return knownMs ?? sinceMs + ERROR_GRACE_MS;
 }

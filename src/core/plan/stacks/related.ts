@@ -14,7 +14,10 @@ export function withDependencies(
   return [...found];
 }
 
-/** A branch holds the whole repository, so the stacks that promote to it do so together. */
+/**
+ * The stacks that promote together with this one. A branch holds the whole repository, so all that
+ * promote to it do so at once.
+ */
 export function findPromotedTogether(
   stack: StackConfig,
   all: readonly StackConfig[],

@@ -10,7 +10,10 @@ import { reasonInfo } from "../../rollout/reasons.ts";
 import { type ReasonCode, STACK_ORIGIN } from "../../rollout/verdict.ts";
 import type { StackWait } from "../model/snapshot.ts";
 
-/** Unlike `inSync`, this is only about the active revision: drift, a newer tip and errors of Git or the forge do not count. */
+/**
+ * Whether a stack has rolled out its active revision. Unlike for `inSync`, drift, a newer tip and
+ * errors of Git or the forge do not count.
+ */
 export function assessRollout(status: StackStatus): NonNullable<StackStatus["rollout"]> {
   if (status.inSync) return "complete";
   const hasErrors =
@@ -20,14 +23,14 @@ export function assessRollout(status: StackStatus): NonNullable<StackStatus["rol
   return status.orphans.every(({ action }) => action === "keep") ? "complete" : "pruning";
 }
 
-/** An agent of an earlier release stores only `inSync`. */
+/** The rollout state of a stored status. An agent of an earlier release stores only `inSync`. */
 export function rolloutOf({ rollout, inSync }: StackStatus): StackStatus["rollout"] {
   return rollout ?? (inSync ? "complete" : undefined);
 }
 
 export interface Dependency {
   readonly status: StackStatus;
-  /** Fetched after the dependent's own commit. */
+  /** The dependency's newest commit, fetched after the dependent's own. */
   readonly tip: string;
   /** False if nothing will apply its pending changes. */
   readonly hasAgent: boolean;
@@ -114,8 +117,8 @@ function explainUnfinished({
 }
 
 /**
- * A downgrade runs in reverse order. Returns the objects that must go first: those in `ahead`,
- * their targets and their lockstep dependents.
+ * The objects that must be downgraded before the other stack's: those in `ahead`, their targets and
+ * their lockstep dependents.
  */
 function findDowngraded(ahead: readonly string[], { edges }: Graph): ReadonlySet<string> {
   const links = edges

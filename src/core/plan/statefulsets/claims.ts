@@ -114,7 +114,10 @@ export function canKeepPods({ live, wanted }: ObjectState): boolean {
   );
 }
 
-/** Deletes a StatefulSet without its pods and claims. The next pass creates it from Git. */
+/**
+ * The command that deletes a StatefulSet without its pods and claims. The next pass creates it from
+ * Git.
+ */
 export function replaceCommand(set: JsonObject): string {
   const { name, namespace } = idOf(set);
   return `kubectl delete statefulset ${name} -n ${namespace} --cascade=orphan`;
@@ -124,7 +127,10 @@ function findTemplate(set: JsonObject, template: Json): Json | undefined {
   return claimTemplatesOf(set).find((each) => claimNameOf(each) === claimNameOf(template));
 }
 
-/** A claim that Git defines itself is not judged by a template. */
+/**
+ * Finds the claims that do not satisfy their templates. Claims that have their own manifest in Git
+ * are skipped.
+ */
 function findMismatches(
   set: JsonObject,
   templates: readonly Json[],
@@ -156,7 +162,10 @@ function inferMismatchesFromTemplate(
 
 const INFERRED_CLAIMS_MAX = 1_000;
 
-/** A request is a minimum, and claims are often grown beyond it. A larger claim differs only if Git has just lowered the request. */
+/**
+ * Compares a claim with a template. A request is a minimum, and claims are often grown beyond it,
+ * so a larger claim differs only if Git has just lowered the request.
+ */
 function compare(claim: Json, template: Json, before: Json | undefined): Difference | undefined {
   const fixed = compareImmutableFields(claim, template);
   if (fixed !== undefined) return { text: `${fixed}, which cannot be changed` };
@@ -207,8 +216,8 @@ function classOf(claim: Json): string {
 }
 
 /**
- * The API server lets a claim grow only if it is bound and its class allows that. An unknown class
- * is assumed to allow it.
+ * Adds the remedy for a difference. The API server lets a claim grow only if it is bound and its
+ * class allows that. An unknown class is assumed to allow it.
  */
 function withRemedy(
   claim: JsonObject,

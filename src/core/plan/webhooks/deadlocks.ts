@@ -26,7 +26,10 @@ const ATTEMPTS_MAX = 6;
 
 type Deadlock = readonly [key: ObjectKey, message: string];
 
-/** Objects whose change is the repair of a webhook or aggregated API, and cannot be made while that is down. */
+/**
+ * Finds objects whose change would repair a webhook or aggregated API, but cannot be applied while
+ * that is down.
+ */
 export function findOutageDeadlocks(
   context: PlanContext,
   orphans: readonly OrphanPlan[],
@@ -87,7 +90,7 @@ function isBackendOf(key: ObjectKey, serviceKey: ObjectKey, { states }: PlanCont
   return Object.keys(matchLabels).length > 0 && isSelected(labels, { matchLabels });
 }
 
-/** Its pods are starting, and nothing is known to stop them. */
+/** Whether the workload's pods are starting, and nothing is known to stop them. */
 function mayRecover(key: ObjectKey, context: PlanContext): boolean {
   const rollout = context.snapshot.rollouts.get(key);
   return (
@@ -125,8 +128,8 @@ function findRemedy(
 }
 
 /**
- * Nothing is pruned while a kind of the stack cannot be listed, not even the APIService or the CRD
- * whose dead backend is the cause. Its objects may hold data, so only a user may give them up.
+ * Finds an orphaned APIService or CRD whose own dead backend makes a kind unlistable, which holds
+ * every prune. Its objects may hold data, so only a user may delete it.
  */
 function findUnlistedDeadlock(
   { ref, action }: OrphanPlan,

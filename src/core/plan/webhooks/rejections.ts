@@ -26,7 +26,7 @@ export function findWebhook(configuration: Json | undefined, name: string): Json
   return listAt(configuration, "webhooks").find((each) => textAt(each, "name") === name);
 }
 
-/** `undefined` for a webhook that is called by URL. */
+/** The Service that a webhook calls; `undefined` if it is called by URL. */
 export function serviceOf(webhook: Json | undefined): ObjectKey | undefined {
   const service = objectAt(webhook, "clientConfig", "service");
   return serviceKey(textAt(service, "name"), textAt(service, "namespace"));
@@ -86,7 +86,10 @@ function findWriteError(
   return error?.code === "webhook-failed" ? error.message : undefined;
 }
 
-/** A ReplicaSet quotes the API server's error in its `ReplicaFailure` condition. */
+/**
+ * The webhook error that prevents creating a workload's pods. A ReplicaSet quotes it in its
+ * `ReplicaFailure` condition.
+ */
 function findPodError(key: ObjectKey, { snapshot }: PlanContext): string | undefined {
   const rollout = snapshot.rollouts.get(key);
   const message = rollout && findStallCause(rollout)?.message;

@@ -23,9 +23,10 @@ import {
 import { failsClosed, rejectsNoMore } from "./scope.ts";
 
 /**
- * The edges that a change has to wait for. A webhook configuration waits for its backend so that an outage does not reject
- * requests. A change that rejects no more of them has no such reason, and may be what lets the backend be repaired. It does not
- * wait for an object that its own webhooks reject either, wherever that edge comes from.
+ * The edges that a change has to wait for. A webhook configuration normally waits for its backend,
+ * so that an outage does not reject requests. A change that rejects no additional requests skips
+ * that wait, because it may be needed to repair the backend. It also skips any edge to an object
+ * that its own webhooks reject.
  */
 export function withoutRepairBlockingEdges(
   item: ObjectState,
@@ -37,7 +38,7 @@ export function withoutRepairBlockingEdges(
   const behind = edges.map(({ target }) =>
     findRejectionsBehind(objectKey(target), context).filter((each) => isCausedBy(each, live)),
   );
-  // The live object also has what a platform adds to its selectors.
+  // Prefer the last applied state, because a platform may have added to the live selectors.
   const before = lastApplied.kind === "known" ? lastApplied.desired.expected : live;
   const isHarmless = listAt(wanted.expected, "webhooks").every((next) =>
     isHarmlessChange(next, before, behind.flat()),
@@ -76,7 +77,8 @@ function isHarmlessChange(
   const blocked = rejections
     .filter(({ webhook }) => serviceOf(findWebhook(configuration, webhook)) === serviceOf(before))
     .map(({ request }) => request);
-  // Another path, port or CA may need the next version of a backend that works. For one that is down, it may be the repair.
+  // While the backend works, a new path, port or CA must wait, because it may need the backend's
+  // next version. While it is down, that change may be the repair.
   const mayCall = blocked.length > 0 || !failsClosed(next) || isCalledAlike(next, before);
   return mayCall && rejectsNoMore(next, before, blocked);
 }

@@ -6,7 +6,10 @@ import type { ObjectId } from "../../model/object/object-id.ts";
 export interface AdmissionRequest {
   readonly id: Pick<ObjectId, "group" | "kind" | "namespace">;
   readonly operation: "CREATE" | "UPDATE";
-  /** Of the new object and, for an update, of the old one. A selector has to match only one of them. */
+  /**
+   * The labels of the new object and, for an update, of the old one. A selector has to match only
+   * one set.
+   */
   readonly labels: readonly JsonObject[];
   readonly namespaceLabels: JsonObject;
 }
@@ -43,7 +46,10 @@ const FILTERS: readonly Filter[] = [
   },
 ];
 
-/** `Fail` is the default of `admissionregistration.k8s.io/v1`. */
+/**
+ * Whether the webhook's `failurePolicy` is `Fail`, the default of
+ * `admissionregistration.k8s.io/v1`.
+ */
 export function failsClosed(webhook: Json): boolean {
   return (textAt(webhook, "failurePolicy") ?? "Fail") === "Fail";
 }
@@ -82,7 +88,10 @@ function expressionsOf(webhook: Json): readonly Json[] {
   return listAt(webhook, "matchConditions").map((each) => textAt(each, "expression") ?? "");
 }
 
-/** The plural is right for workloads and for what their pods use. Any version counts. */
+/**
+ * A webhook rule that matches the request at any version. Appending `s` gives the right plural for
+ * workloads and for what their pods use.
+ */
 function ruleOf({ id, operation }: AdmissionRequest): JsonObject {
   return {
     operations: [operation],
@@ -108,7 +117,7 @@ function isRuleWithin(rule: Json, rules: readonly Json[]): boolean {
   });
 }
 
-/** Each as `resource/subresource`. */
+/** A rule's resources, each as `resource/subresource`. */
 function resourcesOf(rule: Json): readonly string[] {
   return listAt(rule, "resources")
     .filter((each) => typeof each === "string")

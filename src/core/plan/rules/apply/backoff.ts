@@ -39,8 +39,8 @@ export function findBackoff(
 }
 
 /**
- * An immutable field is the reason to recreate the object, so it causes no backoff unless the
- * replacement was rejected too.
+ * Whether the error is the reason to recreate the object: an immutable field. It causes no backoff,
+ * unless the replacement was rejected too.
  */
 function leadsToRecreate({ code, isReplacementRejected: keepsOld }: WriteError): boolean {
   return code === "immutable" && keepsOld !== true;

@@ -5,7 +5,10 @@ import { findActiveTask } from "../../hooks/cleanup.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 
-/** A task must not overlap an unfinished run: its own, or one of a hook that Git has since renamed or removed. */
+/**
+ * Holds a hook until unfinished runs have finished: its own, and those of hooks that Git has since
+ * renamed or removed.
+ */
 export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
   const orphans = context.shared(findActiveOrphans);
   const own = findActiveTask(item.key, context);

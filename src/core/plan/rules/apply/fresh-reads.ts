@@ -12,7 +12,10 @@ import { findFreshExternalQueries } from "../../gates/external.ts";
 import { needs, PASS } from "../rule.ts";
 import type { ApplyCheck, GateSubject } from "./subject.ts";
 
-/** The cache can close a gate, but only a fresh read opens one. This asks for each read that an open gate still lacks. */
+/**
+ * Requests a fresh read of each object that an open gate depends on. The cache can close a gate,
+ * but only a fresh read opens one.
+ */
 export function checkFreshReads({ item, write, edges, context }: GateSubject): ApplyCheck {
   if (!movesVersion(item, write, context)) return PASS;
   const { targets, dependents } = edges;
@@ -25,7 +28,10 @@ export function checkFreshReads({ item, write, edges, context }: GateSubject): A
   ]);
 }
 
-/** A revert that leaves the version alone cannot cause version skew. */
+/**
+ * Whether the write may change the version. A revert that keeps the version cannot cause version
+ * skew.
+ */
 function movesVersion(item: ObjectState, write: GatedWrite, context: PlanContext): boolean {
   if (write.kind === "change" || item.live === undefined) return true;
   const paths = context.snapshot.rules.versionPaths;

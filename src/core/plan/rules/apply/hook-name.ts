@@ -2,7 +2,7 @@ import { isHookTask } from "../../../manifests/hook-annotations.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 
-/** A run deletes the object that has its name, which must not be an unrelated one. */
+/** Holds a hook if an unrelated object has its name, because the run would delete that object. */
 export function checkHookName({ item }: ObjectSubject): ApplyCheck {
   if (item.live === undefined || item.isMember || isHookTask(item.live)) return PASS;
   const message = `${item.key} already exists and is not a hook; delete it or rename the hook`;

@@ -1,7 +1,7 @@
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 
-/** A skip label on the previous run keeps it from being replaced. */
+/** Holds a hook whose previous run has a skip label, and so must not be replaced. */
 export function checkHookSkipped({ item }: ObjectSubject): ApplyCheck {
   const { skip } = item.skipping;
   return skip === undefined ? PASS : holdWith({ isSkipped: true }, skip.endsAtMs ?? "event");

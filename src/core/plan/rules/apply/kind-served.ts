@@ -9,7 +9,10 @@ import { type ApplyCheck, type ObjectSubject, ownBlocker } from "./subject.ts";
 
 const CRD_ORIGIN = "structure:CustomResourceDefinition";
 
-/** Holds an object whose kind the cluster does not serve. An unfinished stack of `dependsOn` is named first: it may bring the CRD. */
+/**
+ * Holds an object whose kind the cluster does not serve. An unfinished stack of `dependsOn` is
+ * reported first, because it may install the CRD.
+ */
 export function checkKindServed({ item, context }: ObjectSubject): ApplyCheck {
   if (item.observation?.kind !== "not-served") return PASS;
   const { value: stacks, queries } = findStackBlockers(item.ref, context);
@@ -21,8 +24,8 @@ export function checkKindServed({ item, context }: ObjectSubject): ApplyCheck {
 }
 
 /**
- * If the CRD is in Git, the wait ends once the API server has loaded it. Otherwise a user has to
- * act.
+ * The blocker for a kind that is not served. If the CRD is in Git, the wait ends once the API
+ * server has loaded it. Otherwise a user has to act.
  */
 function notServed(item: ObjectState, context: PlanContext): Blocker {
   const want = item.ref.apiVersion;

@@ -19,8 +19,8 @@ export function checkManifest({ item, context }: ObjectSubject): ApplyCheck {
 }
 
 /**
- * Taking an object over from Flux must not replace substituted values with their `${…}`
- * expressions.
+ * Finds `${…}` expressions that Flux substituted and this stack does not. A take-over would replace
+ * the live values with them.
  */
 function findUnsubstitutedVariables({
   key,

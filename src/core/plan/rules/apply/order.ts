@@ -53,7 +53,10 @@ export const WRITE_RULES: RuleList<WriteSubject, ApplyHold> = {
   rules: [checkClaimTemplates, checkWriteBackoff],
 };
 
-/** All of these run, so that the status lists every blocker. They may use the cache. */
+/**
+ * Checked for each write. All of these run, so that the status lists every blocker. They may use
+ * the cache.
+ */
 export const GATE_RULES: RuleList<GateSubject, ApplyHold> = {
   stopAt: [],
   rules: [

@@ -63,7 +63,10 @@ function findCompetingRollouts(item: ObjectState, context: PlanContext): readonl
   return found;
 }
 
-/** Time can turn a rollout into a stall, or end the wait for a first status, but cannot start a rollout. */
+/**
+ * Selects the restarted workloads that are not ready. A selector may do so, because time alone can
+ * stall or complete a rollout, but cannot start one.
+ */
 function selectRolling(key: ObjectKey, context: PlanContext): true | undefined {
   const phase = phaseAfterRestart(key, context);
   return phase === undefined || phase === "Ready" ? undefined : true;

@@ -6,7 +6,7 @@ import { unlistedKindBlocker } from "../../context/unlisted-kind.ts";
 import { needs, PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type GateSubject } from "./subject.ts";
 
-/** When a failed list is tried again. No watch event reports that it works. */
+/** The wait before a failed list is retried. No watch event reports that it works again. */
 const LIST_RETRY_MS = 30_000;
 
 /**

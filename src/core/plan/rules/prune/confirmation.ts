@@ -22,7 +22,10 @@ export function checkConfirmation({
   );
 }
 
-/** The members of a cycle are deleted together, so one that needs confirmation holds them all. */
+/**
+ * Why a member of the orphan's cycle needs confirmation. The members are deleted together, so one
+ * holds them all.
+ */
 function findUnconfirmed(key: ObjectKey, inputs: PruneInputs): string | undefined {
   return findCycleMembers(key, inputs)
     .map(({ key: member, object }) => {

@@ -15,7 +15,10 @@ import type { PruneHold, PruneSubject } from "./subject.ts";
 import { checkUnparsedFiles } from "./unparsed-files.ts";
 import { checkUnreadableObjects } from "./unreadable-objects.ts";
 
-/** The first hold is the orphan's reason. Rules that need requests come late, so that an orphan that is held anyway costs none. */
+/**
+ * Checked for each orphan that is not kept. The first hold is its reason. Rules that need requests
+ * come late, so that an orphan that is held anyway costs none.
+ */
 export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
   stopAt: ["hold"],
   rules: [

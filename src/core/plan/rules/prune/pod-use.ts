@@ -14,8 +14,9 @@ import { holdWith, PASS } from "../rule.ts";
 import type { PruneCheck, PruneSubject } from "./subject.ts";
 
 /**
- * Holds an orphan while a pod that exists, or that a controller is about to create, uses it. It does not matter who owns
- * the pod. A user from an earlier pass keeps the hold, but only a list of this pass ends it.
+ * Holds an orphan while a pod that exists, or that a controller is about to create, uses it. It
+ * does not matter who owns the pod. A use found in an earlier pass keeps the hold, and only a list
+ * from this pass releases it.
  */
 export function checkPodUse({ orphan, inputs: { orphans }, context }: PruneSubject): PruneCheck {
   const untilMs = context.snapshot.nowMs + POD_USE_RECHECK_MS;
@@ -45,8 +46,9 @@ function selectKeptPods(
 }
 
 /**
- * What a pod's spec names if it uses the orphan. A binding is used through a ServiceAccount that is dropped with it.
- * Dropping the binding alone revokes a permission, which must not wait.
+ * The objects that a pod's spec names if it uses the orphan. A role binding is used through a
+ * ServiceAccount that is pruned with it. Removing only the binding revokes a permission, which must
+ * not wait.
  */
 function findUsedIds(
   { ref: { id }, object }: Orphan,
