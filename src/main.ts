@@ -179,7 +179,7 @@ function createCommandContext(
   version: string,
 ): CommandContext {
   const configFolder = dirname(resolve(command.config));
-  return {
+  const context: CommandContext = {
     readConfig: readConfigFile,
     watchConfig: watchConfigFile,
     async disconnect() {
@@ -225,9 +225,13 @@ function createCommandContext(
       const { kubeconfig, isOwn } = await startEmbedded(config, configFolder);
       return { kubeconfig: displayPath(kubeconfig, process.cwd()), isOwn };
     },
-    // The folder is removed on exit: after the embedded cluster in it has stopped, and also after a
-    // forced exit.
-    openDemo: async () => openDemoEnvironment(await temporaryFolder("lockstep-demo-")),
+    runDemoActs: async (options) => {
+      const { runDemoActs } = await import("../simulator/src/demo/runner.ts");
+      // The folder is removed on exit: after the embedded cluster in it has stopped, and also after a
+      // forced exit.
+      const folder = await temporaryFolder("lockstep-demo-");
+      return runDemoActs(options, openDemoEnvironment(folder), context);
+    },
     serve: async ({ agent }, live) => {
       const readSecret = openWebhookSecret(agent.hooks, {
         configFolder,
@@ -246,6 +250,7 @@ function createCommandContext(
     now: () => clock.now(),
     signal: shutdown.signal,
   };
+  return context;
 }
 
 async function temporaryFolder(prefix = "lockstep-"): Promise<string> {

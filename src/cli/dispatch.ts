@@ -34,7 +34,7 @@ export async function runCommand(
   context: CommandContext,
 ): Promise<number> {
   if (command.name === "demo") {
-    return (await import("./commands/demo/command.ts")).runDemo(command, context);
+    return (await import("./commands/demo.ts")).runDemo(command, context);
   }
   if (command.name === "init") {
     return (await import("./commands/setup/init.ts")).initConfig(command, context);

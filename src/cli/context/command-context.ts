@@ -7,7 +7,6 @@ import type {
   StackConfig,
 } from "../../core/config/agent-config.ts";
 import type { Parsed, Problem } from "../../core/model/base/problem.ts";
-import type { DemoEnvironment } from "../../ports/demo-environment.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
 import type { ClusterInspector } from "../../ports/inspector.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
@@ -60,8 +59,8 @@ export interface CommandContext {
   readonly seedExample: (config: AgentConfig, stack: StackConfig) => Promise<string | undefined>;
   /** Starts the embedded cluster of the work folder, or joins the one that another process runs. @throws {EmbeddedError} */
   readonly openEmbedded: (config: AgentConfig) => Promise<RunningEmbedded>;
-  /** Creates the demo's temporary environment. */
-  readonly openDemo: () => Promise<DemoEnvironment>;
+  /** Runs the demo's acts in a temporary folder. @returns a message if an act fails or the demo is stopped. */
+  readonly runDemoActs: (options: { readonly isFast: boolean }) => Promise<string | undefined>;
   /** Connects to the cluster and the repository. @throws {ClusterError} @throws {SourceError} */
   readonly openStack: (
     config: AgentConfig,

@@ -11,6 +11,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   cli: ["core", "ports", "agent"],
   web: ["core", "ports", "agent"],
   simulator: ["core"],
+  demo: ["core", "ports", "agent", "cli"],
 };
 
 /** What the simulator may know of the core: words and syntax, nothing that decides. The real API server judges it. */
@@ -47,6 +48,7 @@ const SIMULATOR = join(ROOT, "simulator/src");
 const IMPORTED = /^(?:import|export)\s(?:[^;"']*?\sfrom\s)?"([^"]+)"|\bimport\("([^"]+)"\)/gm;
 
 function layerOf(file: string): string {
+  if (file.startsWith(join(SIMULATOR, "demo/"))) return "demo";
   if (file.startsWith(SIMULATOR)) return "simulator";
   return relative(SRC, file).split("/")[0] ?? "";
 }

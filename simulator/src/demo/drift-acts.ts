@@ -1,7 +1,7 @@
-import { isJsonEqual, type JsonObject, objectAt } from "../../../core/model/object/json.ts";
-import type { ObjectRef } from "../../../core/model/object/object-id.ts";
-import { reportPaths } from "../../../core/report/plan.ts";
-import type { Line } from "../../terminal/line.ts";
+import type { Line } from "../../../src/cli/terminal/line.ts";
+import { isJsonEqual, type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
+import type { ObjectRef } from "../../../src/core/model/object/object-id.ts";
+import { reportPaths } from "../../../src/core/report/plan.ts";
 import { type DemoContext, narrateUntil } from "./context.ts";
 
 const EDITOR = "kubectl-edit";

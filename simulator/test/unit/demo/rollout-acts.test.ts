@@ -1,14 +1,10 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import {
-  changedLines,
-  findAhead,
-  raiseVersions,
-} from "../../../../../src/cli/commands/demo/rollout-acts.ts";
-import { paintLine } from "../../../../../src/cli/terminal/line.ts";
-import { PLAIN } from "../../../../../src/cli/terminal/palette.ts";
-import { objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
+import { paintLine } from "../../../../src/cli/terminal/line.ts";
+import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
+import { objectStatus, stackStatus } from "../../../../test/support/documents/status-builder.ts";
+import { changedLines, findAhead, raiseVersions } from "../../../src/demo/rollout-acts.ts";
 
 test("lists each changed line with its new ending", () => {
   const files = [
@@ -30,7 +26,7 @@ test("lists each changed line with its new ending", () => {
   ]);
 });
 
-const EXAMPLE = join(import.meta.dirname, "../../../../../manifests-example");
+const EXAMPLE = join(import.meta.dirname, "../../../../manifests-example");
 
 test.each([
   ["shop/db.yaml", "  image: registry.example/db:1.4.2", "  image: registry.example/db:1.5.0"],

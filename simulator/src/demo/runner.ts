@@ -1,12 +1,12 @@
 import { once } from "node:events";
-import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import { parseConfig } from "../../../core/config/parsing/parser.ts";
-import { invariant } from "../../../core/model/base/invariant.ts";
-import { describeState } from "../../../core/report/messages/stack-state.ts";
-import type { ClockPort } from "../../../ports/clock-port.ts";
-import type { CommandContext } from "../../context/command-context.ts";
-import { withStacks } from "../../context/stacks.ts";
-import { EXIT_CODES } from "../../output/exit-code.ts";
+import type { CommandContext } from "../../../src/cli/context/command-context.ts";
+import { withStacks } from "../../../src/cli/context/stacks.ts";
+import type { AgentConfig, StackConfig } from "../../../src/core/config/agent-config.ts";
+import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
+import { invariant } from "../../../src/core/model/base/invariant.ts";
+import { describeState } from "../../../src/core/report/messages/stack-state.ts";
+import type { ClockPort } from "../../../src/ports/clock-port.ts";
+import type { DemoEnvironment } from "../../../src/ports/demo-environment.ts";
 import { openDemoAgent, openStatusFeed } from "./agent.ts";
 import type { DemoContext } from "./context.ts";
 import { runFight, runManualEdit } from "./drift-acts.ts";
@@ -40,35 +40,17 @@ const ACT_MS_MAX = 120_000;
 const POD_START_MS = 500;
 const POD_START_FAST_MS = 60;
 const COLUMNS_MAX = 100;
-/** The number of log lines that are kept to print after a failure. */
-const LOG_LINES_MAX = 100;
 
 /**
- * Runs the demo on its own cluster and repository. It neither reads nor writes the user's.
+ * Runs the acts against an embedded cluster and an example repository in the environment's folder.
  *
- * @returns 0, or 1 if an act fails or the demo is stopped.
+ * @returns a message if an act fails or the demo is stopped.
  */
-export async function runDemo(
+export async function runDemoActs(
   { isFast }: { readonly isFast: boolean },
-  context: CommandContext,
-): Promise<number> {
-  const log: string[] = [];
-  const restoreLog = context.redirectLog((line) => {
-    log.push(line);
-    if (log.length > LOG_LINES_MAX) log.shift();
-  });
-  const failure = await runOnEmbeddedCluster(isFast, context).finally(restoreLog);
-  if (failure === undefined) return EXIT_CODES.inSync;
-  if (!context.signal.aborted) context.stderr.write(log.join(""));
-  context.stderr.write(`${failure}\n`);
-  return EXIT_CODES.open;
-}
-
-async function runOnEmbeddedCluster(
-  isFast: boolean,
+  stage: DemoEnvironment,
   context: CommandContext,
 ): Promise<string | undefined> {
-  const stage = await context.openDemo();
   const podStartMs = isFast ? POD_START_FAST_MS : POD_START_MS;
   const { config, stack } = demoConfig({ folder: stage.folder, podStartMs });
   const { branch, url: repository } = stack.source;

@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
-import { findEvents } from "../../../../../src/cli/commands/demo/events.ts";
 import type {
   ObjectStatus,
   StackStatus,
-} from "../../../../../src/core/report/documents/status-document.ts";
+} from "../../../../src/core/report/documents/status-document.ts";
 import {
   blockerStatus,
   driftStatus,
   objectStatus,
   stackStatus,
-} from "../../../../support/documents/status-builder.ts";
+} from "../../../../test/support/documents/status-builder.ts";
+import { findEvents } from "../../../src/demo/events.ts";
 
 const DB = "Deployment.apps/shop/db";
 const API = "Deployment.apps/shop/api";

@@ -1,6 +1,6 @@
-import { runStack } from "../../../agent/manager/loop.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
-import type { CommandContext, OpenedStack } from "../../context/command-context.ts";
+import { runStack } from "../../../src/agent/manager/loop.ts";
+import type { CommandContext, OpenedStack } from "../../../src/cli/context/command-context.ts";
+import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 
 /** The real agent, which the demo starts during the first act. */
 export interface DemoAgent {

@@ -1,14 +1,17 @@
-import type { ObjectStatus, StackStatus } from "../../../core/report/documents/status-document.ts";
-import { describeGraph, type GraphDocument } from "../../../core/rollout/graph/document.ts";
+import type { Line } from "../../../src/cli/terminal/line.ts";
+import type {
+  ObjectStatus,
+  StackStatus,
+} from "../../../src/core/report/documents/status-document.ts";
+import { describeGraph, type GraphDocument } from "../../../src/core/rollout/graph/document.ts";
 import {
   compareVersions,
   highestOf,
   lowestOf,
   parseVersion,
   type Version,
-} from "../../../core/rollout/versions/version.ts";
-import type { EditedFile } from "../../../ports/demo-environment.ts";
-import type { Line } from "../../terminal/line.ts";
+} from "../../../src/core/rollout/versions/version.ts";
+import type { EditedFile } from "../../../src/ports/demo-environment.ts";
 import { type DemoContext, narrateUntil } from "./context.ts";
 
 const BEFORE_INSTALL = [

@@ -1,6 +1,6 @@
-import { wrapText } from "../../terminal/fit.ts";
-import { type Line, paintLines } from "../../terminal/line.ts";
-import type { Palette } from "../../terminal/palette.ts";
+import { wrapText } from "../../../src/cli/terminal/fit.ts";
+import { type Line, paintLines } from "../../../src/cli/terminal/line.ts";
+import type { Palette } from "../../../src/cli/terminal/palette.ts";
 import type { DemoEvent } from "./events.ts";
 
 /** Prints the demo's text. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { demoConfig } from "../../../../../src/cli/commands/demo/command.ts";
+import { demoConfig } from "../../../src/demo/runner.ts";
 
 test.each(["/tmp/lockstep-demo-x", "/tmp/it's: a #folder"])(
   "the demo keeps all its files in %s",

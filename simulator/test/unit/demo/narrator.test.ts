@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { openNarrator } from "../../../../../src/cli/commands/demo/narrator.ts";
-import { choosePalette, PLAIN } from "../../../../../src/cli/terminal/palette.ts";
+import { choosePalette, PLAIN } from "../../../../src/cli/terminal/palette.ts";
+import { openNarrator } from "../../../src/demo/narrator.ts";
 
 interface Fixture {
   readonly narrator: ReturnType<typeof openNarrator>;

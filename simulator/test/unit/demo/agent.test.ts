@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { openStatusFeed } from "../../../../../src/cli/commands/demo/agent.ts";
-import { stackStatus } from "../../../../support/documents/status-builder.ts";
+import { stackStatus } from "../../../../test/support/documents/status-builder.ts";
+import { openStatusFeed } from "../../../src/demo/agent.ts";
 
 test("`until` resolves with the current status, or the first later one that matches", async () => {
   const feed = openStatusFeed();

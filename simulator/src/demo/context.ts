@@ -1,6 +1,6 @@
-import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
-import type { DemoEnvironment } from "../../../ports/demo-environment.ts";
+import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
+import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { DemoEnvironment } from "../../../src/ports/demo-environment.ts";
 import type { DemoAgent, StatusFeed } from "./agent.ts";
 import { findEvents } from "./events.ts";
 import type { Narrator } from "./narrator.ts";

@@ -1,15 +1,18 @@
-import { countText, shortCommit } from "../../../core/model/base/text.ts";
-import type { ObjectStatus, StackStatus } from "../../../core/report/documents/status-document.ts";
-import { isSettled } from "../../../core/report/documents/status-predicates.ts";
-import { explainBlocker } from "../../../core/report/messages/blockers.ts";
-import { explainAction, explainChange } from "../../../core/report/messages/drift.ts";
+import { driftState, findNew } from "../../../src/cli/status/descriptions.ts";
+import type { Tone } from "../../../src/cli/terminal/palette.ts";
+import { countText, shortCommit } from "../../../src/core/model/base/text.ts";
+import type {
+  ObjectStatus,
+  StackStatus,
+} from "../../../src/core/report/documents/status-document.ts";
+import { isSettled } from "../../../src/core/report/documents/status-predicates.ts";
+import { explainBlocker } from "../../../src/core/report/messages/blockers.ts";
+import { explainAction, explainChange } from "../../../src/core/report/messages/drift.ts";
 import {
   groupByTier,
   nameObjects,
   type ObjectNamer,
-} from "../../../core/report/messages/objects.ts";
-import { driftState, findNew } from "../../status/descriptions.ts";
-import type { Tone } from "../../terminal/palette.ts";
+} from "../../../src/core/report/messages/objects.ts";
 
 /** One line of the demo's event log. */
 export interface DemoEvent {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { excerptReport, rowsNaming } from "../../../../../src/cli/commands/demo/drift-acts.ts";
+import { excerptReport, rowsNaming } from "../../../src/demo/drift-acts.ts";
 
 const REPORT = `# Drift of example on demo
 
