@@ -68,7 +68,7 @@ const environment = readEnvironment(process.env);
 const clock = createSystemClock();
 const metrics = createMetrics();
 const shutdown = new AbortController();
-/** Log lines go above the frame while one is drawn. */
+/** Where errors and progress are written. `--log-format json` replaces it with the log. */
 let screen = openScreen(process.stderr, environment);
 const outlet = createLogSink((text) => {
   process.stderr.write(text);
@@ -166,8 +166,8 @@ function listenForSignals(exitCode: number): void {
 }
 
 /**
- * Abandoning requests is safe, because all state is in the cluster and the repository, and the
- * Lease expires.
+ * Exits without waiting for pending requests. That is safe, because all state is in the cluster and
+ * the repository, and the Lease expires.
  */
 function forceExit(exitCode: number): void {
   log.warn("shutdown timed out; abandoning pending requests");
@@ -260,7 +260,10 @@ async function temporaryFolder(prefix = "lockstep-"): Promise<string> {
   return folder;
 }
 
-/** A container's user may have neither HOME nor a passwd entry. */
+/**
+ * The home folder, or a path that does not exist. A container's user may have neither HOME nor a
+ * passwd entry.
+ */
 function homeFolder(): string {
   try {
     return homedir();
@@ -327,7 +330,10 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
   };
 }
 
-/** Previews have clones and downloads of their own, so that the sync neither waits for them nor reads what they fetched. */
+/**
+ * Opens the ports for previews. They have their own clones and downloads, so that the sync neither
+ * waits for them nor reads what they fetched.
+ */
 function openPreviewPorts(
   { config, stack, configFolder }: OpenStackOptions,
   forge: PullRequestConfig,
@@ -342,7 +348,8 @@ function openPreviewPorts(
   return {
     forge: openForge(forge, { ...environment, configFolder, token: tokenOf(forge) }),
     ledger: NO_REPORT_BRANCH,
-    // Often only the merge is signed, and a pull request is untrusted either way.
+    // Signatures are not verified: often only the merge is signed, and a pull request is untrusted
+    // either way.
     openSource: (each) => openSource({ ...each.source, verify: undefined }, isolatedOptions(each)),
     openRenderers: (each) =>
       openRenderers(each, { ...isolatedOptions(each), isUnmerged: true }, process.env),

@@ -25,9 +25,8 @@ type RunnableCommand = Exclude<Command, { readonly text: string }>;
 
 /**
  * Runs a command.
- *
  * @returns the exit code.
- * @throws {AgentError} for an API, Git or forge error that ends the command. `main.ts` prints it.
+ * @throws {AgentError} for an API, Git or forge error that stops the command. `main.ts` prints it.
  */
 export async function runCommand(
   command: RunnableCommand,

@@ -52,7 +52,7 @@ export interface StatusFeed {
   take(status: StackStatus): void;
   /** The latest status. */
   current(): StackStatus | undefined;
-  /** @returns the stop function. */
+  /** Calls the listener for each later status, until the returned function is called. */
   watch(listener: Listener): () => void;
   /** Resolves with the first status that matches, starting with the current one. */
   until(predicate: (status: StackStatus) => boolean): Promise<StackStatus>;

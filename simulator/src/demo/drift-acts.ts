@@ -131,7 +131,7 @@ const WEB: ObjectRef = {
   apiVersion: "apps/v1",
 };
 
-/** Returns `undefined` if the Deployment does not exist. */
+/** The live spec of the Deployment `web`, or `undefined` if it does not exist. */
 async function readWebSpec({ stack }: DemoContext): Promise<JsonObject | undefined> {
   const observed = await stack.setup.ports.cluster.read(WEB);
   return observed.kind === "present" ? objectAt(observed.object, "spec") : undefined;

@@ -17,7 +17,7 @@ export interface Narrator {
   quote(text: string): void;
   /** Restarts the clock for the times of events. */
   mark(): void;
-  /** Prints events, each with the time since `mark`. */
+  /** Prints events, each with the time since `resetClock`. */
   news(events: readonly DemoEvent[]): void;
 }
 

@@ -151,7 +151,7 @@ export function raiseVersions(path: string, text: string): string {
   return text;
 }
 
-/** `4.1` → `5.0`. */
+/** Raises the `minor.patch` part of a version: `4.1` becomes `5.0`. */
 function nextMinor(minorAndPatch: string): string {
   return `${Number.parseInt(minorAndPatch, 10) + 1}.0`;
 }

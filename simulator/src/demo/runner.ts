@@ -16,7 +16,7 @@ import { runInstall, runUpgrade } from "./rollout-acts.ts";
 /** One part of the demo. */
 interface Act {
   readonly title: string;
-  /** @returns a message if the act failed. */
+  /** Runs the act, and returns a message if it failed. */
   readonly play: (demo: DemoContext) => Promise<string | undefined>;
 }
 

@@ -2,7 +2,8 @@ import { createTask } from "node-cron";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 
 /**
- * The next run is recomputed this often, because the system clock can jump and machines can sleep.
+ * The longest wait before the next run time is computed again. The system clock can jump, and
+ * machines can sleep.
  */
 const RECHECK_MS_MAX = 60_000;
 

@@ -1,6 +1,9 @@
 import type { ClockPort } from "../../ports/clock-port.ts";
 
-/** Node fires a timer with a longer delay at once. @see https://nodejs.org/api/timers.html#settimeoutcallback-delay-args */
+/**
+ * The longest delay of one timer. Node fires a timer with a longer delay immediately.
+ * @see https://nodejs.org/api/timers.html#settimeoutcallback-delay-args
+ */
 const DELAY_MAX_MS = 2 ** 31 - 1;
 
 export function createSystemClock(): ClockPort {

@@ -4,7 +4,7 @@ import { isJsonObject, type JsonObject, objectAt, textAt } from "../../core/mode
 import type { ContentKeys } from "../../core/rollout/restart/source-view.ts";
 import type { ContentKeysPort } from "../../ports/content-keys-port.ts";
 
-/** The size of a new key, and the minimum size of an existing one. */
+/** The size of a new key. An existing key is accepted from `KEY_BYTES_MIN` up. */
 const KEY_BYTES = 32;
 const KEY_BYTES_MIN = 16;
 /** Only this many of the newest keys are used. */
@@ -14,11 +14,12 @@ const DIGEST_BYTES = 16;
 
 interface Key {
   /**
-   * Includes a fingerprint, so it differs when a lost Secret is recreated with the same key names.
+   * The key's name and fingerprint. The fingerprint differs when a lost Secret is recreated with
+   * the same key names.
    */
   readonly id: string;
   readonly bytes: Buffer;
-  /** Higher numbers are newer. */
+  /** The number in the key's name. Higher numbers are newer. */
   readonly number: number;
 }
 

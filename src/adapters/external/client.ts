@@ -93,7 +93,7 @@ async function findAddresses(
   return isForbidden ? undefined : found.slice(0, ADDRESSES_MAX);
 }
 
-/** A DNS lookup cannot be aborted, so this stops waiting for it. */
+/** Waits for `work`, or rejects when the signal aborts. A DNS lookup cannot be aborted itself. */
 async function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
   return await new Promise<Value>((resolve, reject) => {
     function onAbort(): void {
@@ -178,7 +178,7 @@ export function classifyError(error: unknown): ExternalErrorCode | undefined {
   return NOT_CONNECTED.test(code) || hasErrno(error) ? "not-connected" : undefined;
 }
 
-/** True for our own timeout, and for shutdown. */
+/** Whether the request was aborted, by its timeout or by shutdown. */
 function isAbort(error: unknown): boolean {
   return error instanceof Error && (error.name === "TimeoutError" || error.name === "AbortError");
 }

@@ -3,11 +3,11 @@ import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import type { ExternalErrorCode } from "../../core/rollout/versions/external.ts";
 import { errorCode } from "../files/errors.ts";
 
-/** Holds credentials, so it must never be logged or returned. */
+/** The URL and credentials of an external target. Never log it or put it in a result. */
 export interface TargetAccess {
   readonly url: URL;
   readonly authorization: string;
-  /** PEM. If unset, Node's root certificates are used. */
+  /** The CA certificate as PEM. If unset, Node's root certificates are used. */
   readonly ca: string | undefined;
 }
 

@@ -35,8 +35,8 @@ export async function readConfigFile(path: string): Promise<Parsed<string | unde
 }
 
 /**
- * The file is polled, because Kubernetes updates a mounted file by swapping a symlink, which a file
- * watch misses.
+ * How often the file is polled. Kubernetes updates a mounted file by swapping a symlink, which a
+ * file watch misses.
  */
 const POLL_MS = 2_000;
 
@@ -66,7 +66,7 @@ export function watchConfigFile(
   return () => stopped.abort();
 }
 
-/** Changes whenever the file's content may have changed. */
+/** A string that changes whenever the file's content may have changed. */
 async function fileFingerprint(path: string): Promise<string> {
   try {
     const { mtimeMs, ino, size } = await stat(path);

@@ -35,7 +35,10 @@ export function translateFileError(error: unknown, folder: string): unknown {
   return new SourceError("no-work-folder", `the work folder ${folder}: ${reason} (${code})`, error);
 }
 
-/** A virtual file system such as `/proc` fails `mkdir` with ENOENT. */
+/**
+ * Whether the error is a `mkdir` that failed with ENOENT, as it does in a virtual file system such
+ * as `/proc`.
+ */
 function isVirtualFileSystem(error: Error & { readonly code: unknown }): boolean {
   return error.code === "ENOENT" && "syscall" in error && error.syscall === "mkdir";
 }

@@ -22,8 +22,8 @@ const SKIPPED_FOLDERS: ReadonlySet<string> = new Set([".git", "node_modules"]);
 type IgnoreFiles = ReadonlyMap<string, string>;
 
 /**
- * A working tree as it is now, in place of a commit: for `validate` and `plan` before anything is committed.
- * It is listed as Git would store it. An entry's id is the SHA-256 of its content.
+ * A source that reads a working tree instead of a commit, for `validate` and `plan` of uncommitted
+ * changes. Files are listed as Git would store them. An entry's id is the SHA-256 of its content.
  */
 export class FolderSource implements SourcePort {
   readonly #root: string;
@@ -31,7 +31,7 @@ export class FolderSource implements SourcePort {
   readonly #limit = pLimit(READS_MAX);
   readonly #entries = new Map<string, TreeEntry>();
 
-  /** `root` stands for the repository's root, and `stackPath` is the stack's path in it. */
+  /** `root` is the repository's root folder, and `stackPath` is the stack's path in it. */
   constructor(root: string, stackPath = ".") {
     this.#root = root;
     this.#stackPath = normalizeFolder(stackPath);
@@ -49,7 +49,10 @@ export class FolderSource implements SourcePort {
     return await this.#list(this.#stackPath, new Map());
   }
 
-  /** Outside the stack's path, folders that Git ignores are skipped: build output can be very large. */
+  /**
+   * Lists the whole working tree. Ignored folders outside the stack's path are skipped, because
+   * build output can be very large.
+   */
   async readRepositoryTree(): Promise<readonly TreeEntry[]> {
     return await this.#list(".", new Map());
   }
@@ -125,7 +128,10 @@ export class FolderSource implements SourcePort {
     return (await Promise.all(lists)).flat();
   }
 
-  /** A submodule that is not checked out is an empty folder, which only `.gitmodules` identifies. */
+  /**
+   * Whether a folder is a submodule. A submodule that is not checked out is an empty folder, which
+   * only `.gitmodules` identifies.
+   */
   async #isSubmodule(path: string, names: readonly string[]): Promise<boolean> {
     if (names.length > 0) return names.includes(".git");
     const file = join(this.#root, ".gitmodules");
@@ -144,7 +150,10 @@ async function withFileErrors<Result>(file: string, read: () => Promise<Result>)
   }
 }
 
-/** A file over the size limit is never read, so its name and size identify it. */
+/**
+ * The data to hash for a file's id. For a file over the size limit, which is never read, that is
+ * its name and size.
+ */
 async function contentOf(file: string, stats: Stats): Promise<Uint8Array | string> {
   if (stats.isSymbolicLink()) return await readlink(file);
   return stats.size > FILE_BYTES_MAX ? `${file}\0${stats.size}` : await readFile(file);
@@ -161,8 +170,7 @@ export function checkFileSize(sizeBytes: number, bytesMax: number = FILE_BYTES_M
 }
 
 /**
- * Text that encodes back to the same bytes, byte order mark included.
- *
+ * Decodes bytes to text that encodes back to the same bytes, including a byte order mark.
  * @throws {SourceError} `too-large` over 4 MiB, `unsupported` for bytes that are not UTF-8.
  */
 export function editableText(bytes: Uint8Array): string {
@@ -174,7 +182,7 @@ export function editableText(bytes: Uint8Array): string {
   }
 }
 
-/** A folder or file named on the command line, in place of a repository. */
+/** Opens a folder or file from the command line as a source. */
 export async function openFolder(argument: string): Promise<Parsed<LocalPath>> {
   const isFile = existsSync(argument) && (await stat(argument)).isFile();
   const found = await findFolder(isFile ? dirname(argument) : argument);
@@ -191,7 +199,10 @@ export async function openFolder(argument: string): Promise<Parsed<LocalPath>> {
   return { ok: true, value: { isFile, open } };
 }
 
-/** Symlinks and kustomize bases may point anywhere in the enclosing repository. */
+/**
+ * The root of the Git working tree that contains the folder. Symlinks and kustomize bases may point
+ * anywhere in it.
+ */
 export function findWorkTree(folder: string): string | undefined {
   if (existsSync(join(folder, ".git"))) return folder;
   return dirname(folder) === folder ? undefined : findWorkTree(dirname(folder));
@@ -228,8 +239,9 @@ export function overlayFolder(source: SourcePort, folder: SourcePort): SourcePor
 const BUILD_FILE = /(?:^|\/)(?:kustomization\.ya?ml|Kustomization|Chart\.yaml)$/;
 
 /**
- * A working tree as a repository with one commit, named by its content. Objects record that name, so a later edit of a
- * file counts as a new revision and passes the gates, and is not taken for drift.
+ * Opens a working tree as a repository with one commit, whose id is a hash of the content. Applied
+ * objects record that id, so a later edit of a file is rolled out as a new revision instead of
+ * being treated as drift.
  */
 export function openFolderRevision(root: string, path: string): SourcePort {
   const folder = new FolderSource(root, path);
@@ -266,7 +278,10 @@ async function hashOf(folder: FolderSource): Promise<string> {
   return sha256Hex(JSON.stringify(entries)).slice(0, 40);
 }
 
-/** Every earlier revision of a folder is lost, so that is no cause for a warning. */
+/**
+ * Lowers `lost-commit` warnings to debug level. They are expected for a folder, which has no
+ * earlier revisions.
+ */
 export function withoutLostCommitWarnings(log: LogPort): LogPort {
   return {
     ...log,

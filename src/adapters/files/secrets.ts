@@ -18,7 +18,7 @@ export class TokenFile {
   readonly #label: string;
   #cached = { mark: "", token: "" };
 
-  /** @param what Names the file in error messages. */
+  /** @param label Names the file in error messages. */
   constructor(path: string, what = "the token file") {
     this.#path = path;
     this.#label = what;
@@ -98,7 +98,10 @@ export function openWebhookSecret(
   return async () => requireVariable(secretEnv, secret);
 }
 
-/** The trimmed value of a variable that holds a secret. @throws {SourceError} `unauthorized` without one. */
+/**
+ * The trimmed value of a variable that holds a secret.
+ * @throws {SourceError} `unauthorized` if it is empty or not set.
+ */
 export function requireVariable(name: string, value = ""): string {
   if (value.trim() !== "") return value.trim();
   throw new SourceError("unauthorized", `the variable ${name} is empty or not set`);

@@ -41,7 +41,8 @@ function ignoreMissing(error: unknown): undefined {
 const FILE_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * Paths that go through a symlink are treated as missing, since they may lead outside the folder.
+ * Opens a working tree for reading and editing. Paths through a symlink are treated as missing,
+ * since they may lead outside the folder.
  */
 function openWorkTree(root: string, folder: string): WorkTreePort {
   return {

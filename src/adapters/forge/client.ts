@@ -10,7 +10,7 @@ export interface ForgeClientLimits {
   readonly connectTimeoutMs: number;
   /** The longest wait for the headers, and between two chunks of the body. */
   readonly idleTimeoutMs: number;
-  /** For one request, including its redirects. */
+  /** The time limit for one request, including its redirects. */
   readonly timeoutMs: number;
   readonly responseBytesMax: number;
 }
@@ -19,16 +19,16 @@ export interface ForgeClientLimits {
 export interface ForgeAccess extends NetworkSettings {
   /** The base URL, without a trailing slash. */
   readonly api: string;
-  /** For messages. */
+  /** The repository's name, for messages. */
   readonly repository: string;
-  /** Read before each request. */
+  /** Returns the current token. It is called before each request. */
   readonly readToken: () => Promise<string>;
   /** The headers that carry the token and name the API's version. */
   readonly headersOf: (token: string) => Readonly<Record<string, string>>;
-  /** PEM file. */
+  /** The path of a PEM file with CA certificates. */
   readonly caFile: string | undefined;
   readonly limits: ForgeClientLimits;
-  /** Epoch milliseconds. */
+  /** Returns the time in epoch milliseconds. */
   readonly now: () => number;
 }
 
@@ -163,7 +163,10 @@ export class ForgeClient {
   }
 }
 
-/** Configuration validation accepts some malformed IPv6 addresses. */
+/**
+ * Parses the API's URL, or throws `ForgeError`. Configuration validation lets some malformed IPv6
+ * addresses through.
+ */
 function parseUrl(text: string): URL {
   if (URL.canParse(text)) return new URL(text);
   throw new ForgeError(
@@ -172,7 +175,10 @@ function parseUrl(text: string): URL {
   );
 }
 
-/** Most clients turn a POST into a GET on 302, so 302 is followed only for GET. */
+/**
+ * The redirects that are followed for any method. 302 is followed only for GET, because most
+ * clients turn a POST into a GET on it.
+ */
 const METHOD_PRESERVING_REDIRECTS = new Set([301, 307, 308]);
 
 /**

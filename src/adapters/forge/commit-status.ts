@@ -11,7 +11,7 @@ const STATES: ReadonlyMap<string | undefined, PostedStatus["state"]> = new Map([
   ["canceled", "superseded"],
 ]);
 
-/** GitHub calls the field `state`; Gitea and GitLab call it `status`. */
+/** Parses a commit status. GitHub calls the field `state`; Gitea and GitLab call it `status`. */
 export function readCommitStatus(json: Json): PostedStatus | undefined {
   const state = STATES.get(textAt(json, "state") ?? textAt(json, "status"));
   return state && { state, description: textAt(json, "description") ?? "" };

@@ -19,14 +19,14 @@ import { GitHubApp } from "./github-app.ts";
 import { createGitLabForge, gitLabHeaders } from "./gitlab.ts";
 import { PreviewApi } from "./previews.ts";
 
-/** Passed in by `main.ts`. This adapter never reads the environment. */
+/** What a forge connection needs from the environment. `main.ts` reads it. */
 export interface ForgeConnectionOptions extends NetworkSettings {
   /** The folder of the config file; paths in the config are relative to it. */
   readonly configFolder: string;
   /** The value of the variable that `tokenEnv` names. */
   readonly token: string | undefined;
   readonly limits?: Partial<ForgeClientLimits>;
-  /** Epoch milliseconds. */
+  /** Returns the time in epoch milliseconds. */
   readonly now?: () => number;
 }
 
@@ -55,7 +55,7 @@ export function openForge(
   return { ...create(http, { api, repository }), previews: new PreviewApi(http, config) };
 }
 
-/** Reads no file and sends no request. */
+/** Creates the token source for a GitHub App. Reads no file and sends no request. */
 export function openGitHubApp(config: GitHubAppConfig, options: ForgeConnectionOptions): GitHubApp {
   const privateKeyFile = resolve(options.configFolder, config.privateKeyFile);
   return new GitHubApp({ ...accessOf(config, options), appId: config.appId, privateKeyFile });

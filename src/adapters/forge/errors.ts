@@ -81,7 +81,9 @@ function describe(
   }
 }
 
-/** Shows only the target's origin, because its path and query may hold secrets. */
+/**
+ * Describes a redirect by its target's origin only, because the path and query may hold secrets.
+ */
 function describeRedirect(
   headers: Readonly<Record<string, string>>,
   { api, quoted }: { readonly api: string; readonly quoted: string },
@@ -94,7 +96,9 @@ function describeRedirect(
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
 
-/** Smaller numbers are seconds from now, larger ones seconds since 1970. */
+/**
+ * A rate limit's reset value is a Unix time from this number up, and a delay in seconds below it.
+ */
 const EPOCH_SECONDS_MIN = 1_000_000_000;
 
 /**
@@ -112,7 +116,7 @@ function readRetryTime(response: ResponseSummary, nowMs: number): number | undef
   return nowMs + Math.min(Math.max(waitMs, 1_000), DAY_MS);
 }
 
-/** GitHub also uses 403 for rate limits. */
+/** Whether the response reports a rate limit. GitHub also uses 403 for that. */
 function isRateLimited({ status, headers, detail }: ResponseSummary): boolean {
   if (status === 429) return true;
   if (status === 503) return headers["retry-after"] !== undefined;
@@ -129,7 +133,7 @@ function retryDelayMs({ headers }: ResponseSummary, nowMs: number): number {
   return retryAfterDelayMs(headers, serverMs) ?? resetDelayMs(headers, serverMs) ?? MINUTE_MS;
 }
 
-/** `Retry-After` holds seconds or a date. */
+/** The delay from the `Retry-After` header, which holds seconds or a date. */
 function retryAfterDelayMs(
   headers: ResponseSummary["headers"],
   serverMs: number,
@@ -140,7 +144,10 @@ function retryAfterDelayMs(
   return Number.isNaN(afterMs) ? undefined : afterMs - serverMs;
 }
 
-/** Applies only when no requests remain, because GitHub sends the reset time in every response. */
+/**
+ * The delay until the rate limit resets, if no requests remain. GitHub sends the reset time in
+ * every response.
+ */
 function resetDelayMs(headers: ResponseSummary["headers"], serverMs: number): number | undefined {
   const remaining = headers["x-ratelimit-remaining"] ?? headers["ratelimit-remaining"];
   const reset = headers["x-ratelimit-reset"] ?? headers["ratelimit-reset"] ?? "";

@@ -48,8 +48,9 @@ interface SearchContext {
 const LIST_REQUEST = { method: "GET", action: "list pull requests" } as const;
 
 /**
- * Gitea cannot filter a list by head branch. The lookup by branch pair is cheap, but returns an
- * arbitrary match, so it only decides whether the closed pull requests are worth listing.
+ * Finds the pull request of a branch. Gitea cannot filter a list by head branch. Its lookup by
+ * branch pair is cheap but returns an arbitrary match, so it only decides whether to list the
+ * closed pull requests.
  */
 async function find(
   search: SearchContext,
@@ -96,8 +97,8 @@ async function findOne(
 }
 
 /**
- * Compares `label`, which unlike `ref` keeps the branch's name after the branch is deleted.
- * Excludes forks, whose branches may have the same name.
+ * Whether a pull request comes from this branch, and not from a fork's branch of the same name. It
+ * compares `label`, which unlike `ref` keeps the name of a deleted branch.
  */
 function isFromBranch(json: Json, head: string): boolean {
   return (

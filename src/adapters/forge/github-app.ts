@@ -5,7 +5,10 @@ import { TokenFile } from "../files/secrets.ts";
 import { type ForgeAccess, ForgeClient, type ForgeRequest } from "./client.ts";
 import { gitHubHeaders } from "./github.ts";
 
-/** A token lasts an hour. Renewing it early also replaces one that was revoked, or lacks a newly granted permission. */
+/**
+ * How long a token is reused. It is valid for an hour, but renewing it early replaces a token that
+ * was revoked or lacks a newly granted permission.
+ */
 const REUSE_MS = 600_000;
 
 const RETRY_MS = 5_000;

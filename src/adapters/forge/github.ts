@@ -48,7 +48,7 @@ export function createGitHubForge(
   });
 }
 
-/** Excludes forks, whose branches may have the same name. */
+/** Whether a pull request comes from this branch, and not from a fork's branch of the same name. */
 function isFromBranch(json: Json, head: string): boolean {
   return (
     textAt(json, "head", "ref") === head &&

@@ -20,7 +20,7 @@ import {
 interface Project {
   readonly http: ForgeClient;
   readonly api: string;
-  /** `/projects/group%2Fname` */
+  /** The project's path in the API: `/projects/group%2Fname`. */
   readonly root: string;
 }
 
@@ -29,7 +29,7 @@ const LIMITS = { title: 255, body: 1_048_576, description: 255 };
 /** GitLab's status for a second open merge request between the same branches. */
 const DUPLICATE = 409;
 
-/** `locked` means that a merge is in progress. */
+/** Our state for each GitLab merge request state. `locked` means that a merge is in progress. */
 const STATES: ReadonlyMap<string, PullRequest["state"]> = new Map([
   ["opened", "open"],
   ["locked", "open"],
@@ -44,7 +44,7 @@ const STATUS_NAMES = {
   superseded: "canceled",
 };
 
-/** Works for personal, project, group and OAuth tokens. */
+/** The authorization header for a personal, project, group or OAuth token. */
 export function gitLabHeaders(token: string): Readonly<Record<string, string>> {
   return { authorization: `Bearer ${token}` };
 }
@@ -148,7 +148,9 @@ async function find(
   );
 }
 
-/** Excludes forks, whose branches may have the same name. */
+/**
+ * Whether a merge request comes from this branch, and not from a fork's branch of the same name.
+ */
 function isFromBranch(json: Json, head: string): boolean {
   return (
     textAt(json, "source_branch") === head &&

@@ -3,18 +3,18 @@ import type { BranchFile } from "../../ports/forge-port.ts";
 import type { ForgeClient } from "./client.ts";
 
 interface PagedRequest {
-  /** Must already have a query, to which `page` is added. */
+  /** The path with a query string, to which `page` is added. */
   readonly path: string;
   readonly action: string;
-  /** Where the list is, if the response is an object. */
+  /** The field that holds the list, if the response is an object. */
   readonly field?: string;
 }
 
-/** Far more than any list of open pull requests or labels. */
+/** The most pages that are read. Real lists of open pull requests or labels are far shorter. */
 const PAGES_MAX = 20;
 
 /**
- * Small enough that a page of pull requests with our longest texts stays below `responseBytesMax`.
+ * The page size. It keeps a page of pull requests with our longest texts below `responseBytesMax`.
  */
 export const PULL_REQUESTS_PER_PAGE = 30;
 
@@ -35,7 +35,10 @@ export async function* readPages(
   }
 }
 
-/** Most lists link to the next page. Gitea's label list only has a total count. */
+/**
+ * Whether another page follows. Most lists link to it, but Gitea's label list only has a total
+ * count.
+ */
 function hasMore(headers: Readonly<Record<string, string>>, seen: number): boolean {
   const hasNextLink = /;\s*rel="?next"?/i.test(headers["link"] ?? "");
   return hasNextLink || Number(headers["x-total-count"] ?? "0") > seen;
@@ -70,7 +73,7 @@ export function createFileUrlFinder({
   };
 }
 
-/** Parentheses would end a Markdown link. */
+/** Escapes parentheses, which would end a Markdown link. */
 function escapeBrackets(url: string): string {
   return url.replaceAll("(", "%28").replaceAll(")", "%29");
 }

@@ -8,7 +8,10 @@ import { PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
 
 const COMMIT = /^[0-9a-f]{40}$/;
 
-/** Forges name the page size differently, and each ignores the other name. */
+/**
+ * The page size as a query string. Forges name the parameter differently, and each ignores the
+ * other name.
+ */
 const PAGE_SIZE = `per_page=${PULL_REQUESTS_PER_PAGE}&limit=${PULL_REQUESTS_PER_PAGE}`;
 
 /**
@@ -110,7 +113,11 @@ export class PreviewApi implements PreviewForge {
     );
   }
 
-  /** A GitHub App, and a Gitea token without `read:user`, cannot read their own user. */
+  /**
+   * Whether a comment may have been written with our token. A GitHub App, and a Gitea token without
+   * `read:user`, cannot read their own user id. Then any bot's comment matches on GitHub, and any
+   * comment elsewhere.
+   */
   async #mayBeOurs(comment: Json): Promise<boolean> {
     try {
       const request = { method: "GET", path: "/user", action: "read its own user" } as const;

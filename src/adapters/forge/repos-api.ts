@@ -16,12 +16,15 @@ import { checkTextLimits, type PullRequestFields, readPullRequest } from "./pull
 export interface ReposDialect {
   readonly http: ForgeClient;
   readonly api: string;
-  /** `/repos/owner/name` */
+  /** The repository's path in the API: `/repos/owner/name`. */
   readonly root: string;
   readonly limits: ForgeLimits;
   /** The path between the repository's web URL and the branch name, in a file's URL. */
   readonly between: string;
-  /** @param read Parses one pull request. */
+  /**
+   * Finds the pull request of a branch.
+   * @param read Parses one pull request.
+   */
   readonly find: (
     criteria: PullRequestQuery,
     read: (json: Json) => PullRequest,
@@ -30,10 +33,16 @@ export interface ReposDialect {
   readonly chooseLabels: (names: readonly string[], action: string) => Promise<Json>;
 }
 
-/** A second open pull request between the same branches gets 422 from GitHub and 409 from Gitea. */
+/**
+ * The statuses for a second open pull request between the same branches: 422 from GitHub, 409 from
+ * Gitea.
+ */
 const DUPLICATE_STATUS = new Set([409, 422]);
 
-/** Closing a merged pull request gets 422 from GitHub and 412 from Gitea. */
+/**
+ * The statuses for closing a pull request that is not open. For a merged one, GitHub returns 422
+ * and Gitea 412.
+ */
 const NOT_OPEN_STATUS = new Set([409, 412, 422]);
 
 /**
@@ -99,7 +108,7 @@ async function find(
   return await findIn(criteria, (json) => readPullRequest(json, parse, api));
 }
 
-/** The combined status lists only the newest one of each context. */
+/** The commit's newest status for a context, from the forge's combined status. */
 async function findStatus(
   { http, root }: ReposDialect,
   commit: string,
@@ -154,7 +163,7 @@ function parse(json: Json): PullRequestFields {
   };
 }
 
-/** GitHub's lists have `merged_at`, but no `merged`. */
+/** The state of a pull request. GitHub's lists have `merged_at`, but no `merged`. */
 function stateOf(json: Json): PullRequest["state"] | undefined {
   const state = textAt(json, "state");
   if (state === "open") return "open";

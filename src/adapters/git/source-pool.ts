@@ -8,7 +8,10 @@ const COMMIT = /^[0-9a-f]{40}$/;
 
 type Repository = ReturnType<typeof openSource>;
 
-/** Lets stacks with the same URL, ref, credentials and trusted keys share a clone. It lies in the first stack's work folder. */
+/**
+ * Lets stacks with the same URL, ref, credentials and trusted keys share a clone, which is kept in
+ * the first stack's work folder.
+ */
 export class SourcePool {
   readonly #shared = new Map<string, SharedRepository>();
 
@@ -97,8 +100,8 @@ class SharedRepository {
   }
 
   /**
-   * Callers share the next request, not the running one, which may have started before the push
-   * that triggered them.
+   * Finds the tip with a request that waiting callers share. They never join the running request,
+   * which may have started before the push that triggered them.
    */
   async #findTip(): Promise<string> {
     this.#queuedTip ??= this.#tipQueue(async () => {

@@ -6,10 +6,13 @@ type RequestHeaders = Readonly<Record<string, string | undefined>>;
 
 interface HttpRequest {
   readonly url: URL;
-  /** Sent exactly as written, in place of the path and query of `url`. Redirects do not use it. */
+  /** A path to send unchanged, in place of the path and query of `url`. Redirects do not use it. */
   readonly rawPath?: string;
   readonly method: "GET" | "POST" | "PATCH" | "PUT";
-  /** A function is called again for each redirect, so that credentials can depend on the target. */
+  /**
+   * The headers, or a function that is called for each redirect, so that credentials can depend on
+   * the target.
+   */
   readonly headers: RequestHeaders | ((url: URL) => Promise<RequestHeaders>);
   readonly body?: Buffer | string | undefined;
   /** Aborts the request, its redirects and the reading of its body. */

@@ -74,7 +74,10 @@ function createPinnedDispatcher({ addresses, ca }: PinnedConnection): Dispatcher
   });
 }
 
-/** A second DNS lookup could return other addresses than the checked ones (DNS rebinding). */
+/**
+ * A lookup function that returns the checked addresses. A second DNS lookup could return others
+ * (DNS rebinding).
+ */
 function fixedLookup(addresses: readonly PinnedAddress[]): LookupFunction {
   return (_host, options, callback) => {
     if (options.all === true) callback(null, [...addresses]);
@@ -90,7 +93,10 @@ async function readCa(path: string): Promise<string> {
   }
 }
 
-/** Passing `ca` replaces all that Node trusts, and `rootCertificates` leaves these out. */
+/**
+ * The certificates in `NODE_EXTRA_CA_CERTS`. Passing `ca` replaces everything that Node trusts, and
+ * `rootCertificates` omits them.
+ */
 function extraCertificates(path: string | undefined): readonly string[] {
   try {
     return path === undefined ? [] : [readFileSync(path, "utf8")];

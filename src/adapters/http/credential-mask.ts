@@ -1,6 +1,6 @@
 const MASK = "***";
 
-/** Shorter values are not secrets, and masking them would make any text unreadable. */
+/** Shorter secrets are not masked, because that would make ordinary text unreadable. */
 const SECRET_LENGTH_MIN = 4;
 
 /**

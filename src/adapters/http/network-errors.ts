@@ -65,7 +65,10 @@ export function translateNetworkError(
   return undefined;
 }
 
-/** Names the proxy by host only, since its URL may hold credentials. */
+/**
+ * Describes an error that the proxy caused. It names only the proxy's host, since its URL may hold
+ * credentials.
+ */
 function describeProxyError(error: unknown, httpsProxy: string): string | undefined {
   if (error instanceof InvalidProxyError) return `HTTPS_PROXY: ${error.message}`;
   const proxy = parseProxy(httpsProxy);

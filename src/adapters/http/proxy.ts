@@ -10,7 +10,10 @@ export class InvalidProxyError extends Error {
   }
 }
 
-/** Like Go and Git, assumes `http://` when the scheme is missing. Returns `undefined` for an empty or invalid value. */
+/**
+ * Parses a proxy URL, or returns `undefined` for an empty or invalid value. As in Go and Git, the
+ * scheme defaults to `http://`.
+ */
 export function parseProxy(value: string): URL | undefined {
   const text = value.includes("://")
     ? value.trim().replace(/^socks5h:/, "socks5:")

@@ -43,7 +43,10 @@ import {
 import { shareEqualParts } from "./watch/cached-object.ts";
 import { InformerPool } from "./watch/informer-pool.ts";
 
-/** A list of names only saves requests. If it is slow, single reads follow, each of which holds only its object. */
+/**
+ * The time limit for a list of names. The list only saves requests, so a slow one is replaced by
+ * single reads.
+ */
 const NAMES_TIMEOUT_MS = 3_000;
 
 type Query = Readonly<Record<string, string>>;
@@ -71,7 +74,10 @@ export class KubernetesCluster implements ClusterPort {
   /** The informers of all identities on this connection. */
   readonly #pools: Set<InformerPool>;
   readonly #impersonated = new Map<string, KubernetesCluster>();
-  /** By kind. Callers keep the results of applies, which share memory like cached objects. */
+  /**
+   * The last apply result of each kind. The next result shares its equal parts to save memory,
+   * because callers keep the results.
+   */
   readonly #lastApplied = new Map<string, JsonObject>();
 
   constructor(options: KubernetesClusterOptions, agent?: KubernetesCluster) {
@@ -110,7 +116,7 @@ export class KubernetesCluster implements ClusterPort {
     return this.#discovery.capabilities(isFresh);
   }
 
-  /** A forbidden object is `unreadable`. An unreachable server throws. */
+  /** Reads an object. A forbidden object is `unreadable`, and an unreachable server throws. */
   async read(ref: ObjectRef): Promise<Observation> {
     const kind = await this.#discovery.find(kindQueryOf(ref));
     if (kind === undefined) return { kind: "not-served" };

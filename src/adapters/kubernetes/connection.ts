@@ -19,7 +19,10 @@ import { KubernetesLease } from "./lease.ts";
 
 export interface ConnectOptions {
   readonly credentials: CredentialSource;
-  /** Outlives the connection, so that a configuration reload stays on the same cluster. */
+  /**
+   * The servers that this process first connected to. They outlive the connection, so that a
+   * configuration reload stays on the same cluster.
+   */
   readonly pins?: ClusterPins | undefined;
   /** Field manager (`agent.name`). */
   readonly manager: string;

@@ -10,10 +10,13 @@ import type { ApiClient, ApiResponse } from "./http/client.ts";
 
 /** Identical events within this time increment the count of one Event. */
 const SERIES_MS = 10 * 60_000;
-/** The same for an event with `isSeries`. It is the API server's default lifetime of an Event. */
+/**
+ * Replaces `SERIES_MS` for an event with `isSeries`. It is the API server's default lifetime of an
+ * Event.
+ */
 const SLOW_SERIES_MS = 60 * 60_000;
 const SERIES_MAX = 2_000;
-/** The API's limit on `note`. */
+/** The API's size limit for an Event's message. */
 const NOTE_BYTES_MAX = 1_024;
 
 interface Series {
@@ -66,7 +69,10 @@ export class EventRecorder {
     return { path: eventPath, count: 1 };
   }
 
-  /** With `isSeries`, the name is deterministic, so that the series survives a restart. */
+  /**
+   * The suffix of the Event's name. It is random, but deterministic with `isSeries`, so that the
+   * series survives a restart.
+   */
   #nameSuffix(event: ClusterEvent): string {
     if (event.isSeries !== true) return randomUUID().slice(0, 18);
     const parts = [this.#manager, seriesKey(event)];
@@ -157,7 +163,7 @@ function clipBytes(text: string, sizeBytes: number): string {
   return cut.replace(/\uFFFD+$/, "") + ellipsis;
 }
 
-/** `metav1.Time` has whole seconds. */
+/** The current time as a `metav1.Time`, which has whole seconds. */
 function now(): string {
   return formatTime(Date.now());
 }

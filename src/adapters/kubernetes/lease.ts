@@ -19,16 +19,20 @@ const RENEW_WITHIN_MS = 8_000;
 const SAFETY_MARGIN_MS = 5_000;
 
 /**
- * `<milliseconds> <holder>`: the holder's promise to stop writing. It lets a successor, which sees each renewal a little late,
- * still take over within the Lease's duration. It names the holder because older versions leave it in place without keeping it.
+ * The annotation `<milliseconds> <holder>`: how long after a renewal the holder may still write. It
+ * lets a successor, which sees each renewal a little late, take over within the Lease's duration.
+ * It names the holder because older Lockstep versions neither remove nor obey it.
  */
 const RENEW_DEADLINE = "lockstep.dev/renew-deadline";
 
 const TRIES_MAX = 3;
-/** Leaves time for another attempt before the Lease expires. */
+/** The time limit of a request. It leaves time for another attempt before the Lease expires. */
 const TIMEOUT_MS = 7_000;
 
-/** One Lease with an annotation per replica needs no right to list or delete. No stack's Lease has a dot in its name. */
+/**
+ * The Lease that holds the heartbeats, with one annotation per replica, so no list or delete
+ * permission is needed. The dot keeps its name apart from every stack's Lease.
+ */
 const REPLICAS_LEASE = "lockstep.replicas";
 const HEARTBEAT_PREFIX = "lockstep.dev/replica-";
 const HEARTBEAT = /^group=(\S+) sequence=(\d+) readable=(\d+) webhooks=(\d+)/;
@@ -65,7 +69,10 @@ export class KubernetesLease implements LeasePort {
   readonly #observed = new Map<string, ObservedLease>();
   /** Each Lease as it was last read or written. */
   readonly #last = new Map<string, JsonObject>();
-  /** A write may succeed although its response is lost. The next call then looks like a renewal. */
+  /**
+   * The Leases whose acquisition `hold` has not yet returned. A write may succeed although its
+   * response is lost, and the next call then looks like a renewal.
+   */
   readonly #unreportedAcquisitions = new Set<string>();
   readonly #unreportedResets = new Set<string>();
 
@@ -133,7 +140,10 @@ export class KubernetesLease implements LeasePort {
     throw new ClusterError("conflict", `${this.#describe(name)}: too many update conflicts`);
   }
 
-  /** Returns `undefined` after a conflict, so that the caller retries. */
+  /**
+   * Makes one attempt to acquire or renew the Lease. Returns `undefined` after a conflict, so that
+   * the caller retries.
+   */
   async #tryHold(
     name: string,
     ownLease: JsonObject | undefined,
@@ -256,8 +266,8 @@ export class KubernetesLease implements LeasePort {
   }
 
   /**
-   * The Lease is the agent's first write, so its namespace may be missing. Returns `undefined`, so
-   * that the caller retries.
+   * Creates the agent's namespace, which may be missing because the Lease is the first write.
+   * Returns `undefined`, so that the caller retries.
    */
   async #createNamespace(missing: ApiResponse, lease: string): Promise<undefined> {
     const { namespace } = this.#options;
@@ -292,7 +302,7 @@ export class KubernetesLease implements LeasePort {
     return `${path}?fieldManager=${encodeURIComponent(this.#options.manager)}`;
   }
 
-  /** `metav1.MicroTime` requires exactly six fractional digits. */
+  /** The current time as a `metav1.MicroTime`, which requires exactly six fractional digits. */
   #microTime(): string {
     return new Date(this.#options.clock.now()).toISOString().replace("Z", "000Z");
   }

@@ -95,9 +95,9 @@ function fieldText(value: LogFields[string]): string {
 
 const MASK = "(secret)";
 
-/** Shorter values occur in ordinary text, so masking them would make the log unreadable. */
+/** Shorter secrets are not masked, because they also occur in ordinary text. */
 const SECRET_LENGTH_MIN = 4;
-/** Beyond this, the oldest secrets are forgotten. */
+/** The most secrets that are masked. Beyond this, the oldest are dropped. */
 const SECRETS_MAX = 1000;
 
 /** Hides registered secrets and what looks like credentials. */
@@ -141,7 +141,7 @@ function encodingsOf(secret: string): readonly string[] {
 interface LogSink {
   /** Receives a whole line, including its newline. */
   readonly write: (line: string) => void;
-  /** Lines go through `print` until the returned function is called. */
+  /** Sends lines to `print` until the returned function is called. */
   readonly redirect: (print: (line: string) => void) => () => void;
 }
 

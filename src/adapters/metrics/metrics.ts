@@ -15,7 +15,7 @@ interface ScrapedMetrics extends MetricsPort, WebhookMetrics, NotificationMetric
   readonly contentType: string;
 }
 
-/** Uses its own registry, which also has the default process metrics. */
+/** Creates the metrics in a registry of their own, which also has the default process metrics. */
 export function createMetrics(): ScrapedMetrics {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
@@ -62,7 +62,7 @@ export function createMetrics(): ScrapedMetrics {
     driftFound: ({ stack, class: driftClass, action }) =>
       instruments.drift.inc({ stack, class: driftClass, action }),
     phases(stack, counts) {
-      // Otherwise a phase that has become empty would keep its last value.
+      // Reset the phases that have become empty, which would otherwise keep their last value.
       for (const phase of phasesOf.get(stack) ?? []) {
         if (!counts.has(phase)) instruments.objects.set({ stack, phase }, 0);
       }
@@ -161,7 +161,10 @@ const GAUGES: readonly (readonly [name: string, help: string, read: Reader])[] =
   ],
 ];
 
-/** These are read at each scrape, so they are current during a long pass, and a removed stack leaves no series. */
+/**
+ * Registers the gauges of each stack. They are read at each scrape, so they are current during a
+ * long pass, and a removed stack leaves no series.
+ */
 function registerStackGauges(registry: Registry, stacks: () => readonly StackHealth[]): void {
   for (const [name, help, read] of GAUGES) {
     const gauge: Gauge<"stack"> = new Gauge({

@@ -31,7 +31,7 @@ interface ReceiverOptions extends NetworkSettings {
 
 interface Failure {
   readonly reason: string;
-  /** Unset if a retry would not help. */
+  /** The least time to wait before a retry. Unset if a retry would not help. */
   readonly retryAfterMs?: number;
 }
 
@@ -120,7 +120,10 @@ export class Receiver implements NotificationPort {
     return requireVariable(variable, variables[variable]);
   }
 
-  /** Uses only the code of a network error, because its message may quote the URL. */
+  /**
+   * Turns an error into a failure. It uses only the code of a network error, because the message
+   * may quote the URL.
+   */
   #describe(error: unknown): Failure {
     if (error instanceof SourceError) return { reason: error.message };
     if (this.#isClosed) return { reason: "no response before shutdown" };
@@ -148,14 +151,14 @@ function findFailure({ status, headers }: HttpResponse): Failure | undefined {
 /** The body of a generic webhook. Retries repeat it exactly, so a receiver can drop duplicates by `id`. */
 interface Delivery extends Notification {
   readonly id: string;
-  /** RFC 3339. */
+  /** When the notification was queued, as an RFC 3339 time. */
   readonly time: string;
   readonly cluster: string;
 }
 
 /**
- * The details go into a code block that they cannot close, so they cannot carry mentions or markup.
- *
+ * The body of a Slack message. The details go into a code block that they cannot close, so they
+ * cannot carry mentions or markup.
  * @see https://api.slack.com/reference/surfaces/formatting#escaping
  */
 function slackBody({ cluster, stack, summary, details }: Delivery): string {

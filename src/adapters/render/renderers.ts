@@ -20,7 +20,7 @@ import { Sops } from "./sops/sops.ts";
 /** To add a renderer, give it a folder and list it here. */
 const RENDERERS = [kustomizeRenderer, helmRenderer, plainRenderer];
 
-/** For one run of a program, or one download. */
+/** The time limit for one run of a program, or one download. */
 const TIMEOUT_MS = 60_000;
 const SHARED_MEMORY = "/dev/shm";
 

@@ -1,6 +1,8 @@
 import { setFlagsFromString } from "node:v8";
 
-/** V8 prints an error for a flag that it has dropped, so later versions keep their defaults. */
+/**
+ * The newest Node version that gets the flags. V8 prints an error for a flag that it has dropped.
+ */
 const NEWEST_TESTED_NODE = 26;
 
 const FLAGS = [

@@ -21,7 +21,7 @@ export interface CommandOptions {
 
 /** The argument of `plan` and `sync`. */
 export interface SourceOptions {
-  /** Used instead of a configuration file. */
+  /** A URL or folder to use instead of a configuration file. */
   readonly source?: SourceArgument;
   /**
    * Whether the argument is a plain name, which means a stack if there is a configuration file, and

@@ -57,7 +57,7 @@ interface ParseState {
   readonly argv: readonly string[];
 }
 
-/** Commander ends a parse by throwing, also after it printed the help or the version. */
+/** Turns Commander's exception into a result. It also throws after the help or the version. */
 function handleCommanderExit(error: CommanderError, state: ParseState): Parsed<Command> {
   const { text } = state.captured;
   switch (error.code) {
@@ -84,7 +84,7 @@ function handleCommanderExit(error: CommanderError, state: ParseState): Parsed<C
   }
 }
 
-/** Commander puts the offending argument in single quotes. */
+/** The offending argument, which Commander's message has in single quotes. */
 function quotedIn({ message }: CommanderError): string {
   return /'([\s\S]*)'/.exec(message)?.[1] ?? message;
 }
@@ -206,7 +206,7 @@ function validateConfirmations(values: OptionValues): readonly Problem[] {
   });
 }
 
-/** A Git server cannot be asked for an abbreviated SHA. */
+/** Requires a full SHA for `--commit`, because a Git server cannot look up an abbreviated one. */
 function validateCommit(values: OptionValues): readonly Problem[] {
   const argument = textOf(values, "commit");
   if (/^[0-9a-f]{40}$/i.test(argument ?? "")) return [];

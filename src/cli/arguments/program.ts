@@ -9,7 +9,9 @@ export interface Captured {
   text: string;
 }
 
-/** The help has a fixed width, so that it matches the documentation on any terminal. */
+/**
+ * The width of the help. It is fixed, so that the help matches the documentation on any terminal.
+ */
 const HELP_COLUMNS = 100;
 
 /** The commands that take a stack's name as their only, optional argument. */

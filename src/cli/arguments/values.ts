@@ -138,7 +138,10 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
   }
 }
 
-/** The configuration file is required if the user names it, or one of its stacks. */
+/**
+ * The path argument of `validate`. With a path, the configuration file is optional unless the user
+ * names it or one of its stacks.
+ */
 function pathOf(
   command: Program,
   { stack }: CommandOptions,
@@ -161,7 +164,10 @@ function optionsOf(values: OptionValues): CommandOptions {
   };
 }
 
-/** Returns 0 for a missing or invalid duration, which `validateTimeout` reports. */
+/**
+ * The value of `--timeout` in milliseconds, or 0 if it is missing or invalid. `validateTimeout`
+ * reports an invalid value.
+ */
 export function timeoutOf(values: OptionValues): number {
   return parseDuration(textOf(values, "timeout") ?? "") ?? 0;
 }

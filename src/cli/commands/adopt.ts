@@ -98,8 +98,8 @@ async function adopt(
 }
 
 /**
- * Renders the working tree rather than the commit, so that uncommitted changes are kept and are
- * verified with the edits.
+ * Adopts drift in objects that Helm or kustomize renders. It renders the working tree rather than
+ * the commit, so that uncommitted changes are kept and are verified with the edits.
  */
 async function adoptInBuilds(
   { setup, source: { inputs } }: Reconciler,
@@ -121,7 +121,10 @@ async function adoptInBuilds(
   }
 }
 
-/** An id without a namespace matches every object of that kind and name. */
+/**
+ * Whether the ids select an object. No ids select all objects, and an id without a namespace
+ * matches every namespace.
+ */
 function matchesIds(id: Drift["id"], ids: readonly string[]): boolean {
   if (ids.length === 0) return true;
   return ids.some((text) => {

@@ -24,7 +24,10 @@ import type { Tone, View } from "../terminal/palette.ts";
 
 const ID_FORMAT = "Kind[.group]/[namespace/]name, such as Deployment.apps/shop/web";
 
-/** `blame <id>`: who owns which field of a live object. Writes nothing. @returns the exit code. */
+/**
+ * `blame <id>`: shows the field manager of each field of a live object. Writes nothing.
+ * @returns the exit code.
+ */
 export async function showBlame(
   command: CommandOf<"blame">,
   loaded: LoadedConfig,
@@ -78,7 +81,10 @@ const ORDER: readonly BlameResult["kind"][] = [
   "unknown",
 ];
 
-/** A stack that has the object in Git ranks before one that has it as an orphan. */
+/**
+ * The sort rank of a result; the lowest is shown. A stack that has the object in Git ranks before
+ * one that has it as an orphan.
+ */
 function rankOf(result: BlameResult): number {
   const isOrphan = result.kind === "found" && !result.blame.inGit;
   return ORDER.indexOf(result.kind) + (isOrphan ? 0.5 : 0);

@@ -30,7 +30,10 @@ export async function showDrift(
   return exitCodeOf(stacks);
 }
 
-/** An object with an API error may have drifted too, so it does not count as clean. */
+/**
+ * The exit code of `drift`. An object with an API error may have drifted too, so it does not count
+ * as clean.
+ */
 function exitCodeOf(stacks: readonly StackDifferences[]): number {
   if (stacks.some(hasStackError)) return EXIT_CODES.refused;
   if (stacks.some(isTipRejected)) return EXIT_CODES.problem;
@@ -89,8 +92,8 @@ function listDifference(each: Difference, nowMs: number): readonly Line[] {
 }
 
 /**
- * managedFields records only a manager's last write to the object, so the field may have been
- * written earlier.
+ * Describes a difference and its age. The age is a lower bound, because managedFields records only
+ * a manager's last write to the object.
  */
 function sentenceOf(each: Difference, nowMs: number): string {
   return `${each.id}: ${each.words.what}${whenText(each, nowMs, "at least ")}`;

@@ -42,7 +42,7 @@ function renderMarkdown({ stacks }: StatusDocument): string {
     .join("\n");
 }
 
-/** `--path` must name a folder, and can replace the source of only one stack. */
+/** Validates `--path`. It must name a folder, and can replace the source of only one stack. */
 async function findPlanProblems(
   { folder }: PreviewSource,
   { stacks }: LoadedConfig,

@@ -170,7 +170,8 @@ async function runServersAndStacks(
               live.take(stack, outcome);
               previews?.notePass();
               progress.show(next, other, outcome?.steps);
-              // Plain progress lines in a pipe have no level that a log collector could alert on.
+              // Log the rejection too: progress lines in a pipe have no level that a log collector
+              // could alert on.
               if (!context.stderr.isTerminal && context.stderr.log === undefined) {
                 logRejection(context.log, { previous, next });
               }

@@ -10,8 +10,7 @@ import { renderJson } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 
 /**
- * Suspends or resumes the named stack. Its leader sees the change at once.
- *
+ * Suspends or resumes the named stack. The change takes effect on its leader immediately.
  * @throws {ClusterError}
  */
 export async function suspendStacks(

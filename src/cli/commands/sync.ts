@@ -73,7 +73,10 @@ async function syncOne(
   });
 }
 
-/** A wrong URL or token must not leave a Namespace, a Lease and a ConfigMap behind. */
+/**
+ * Whether the stack has no state in the cluster and its repository cannot be read. A wrong URL or
+ * token must not create a Namespace, a Lease and a ConfigMap.
+ */
 async function isNewAndUnreachable(
   { setup, source, errors }: Reconciler,
   timeoutMs: number,
@@ -86,7 +89,8 @@ async function isNewAndUnreachable(
 }
 
 /**
- * One commit can be the tip of several stacks, but the user has reviewed the deletes of only one.
+ * Requires `--confirm-prune` to select one stack. A commit can be the tip of several stacks, but
+ * the user has reviewed the deletions of only one.
  */
 function findConfirmProblems(
   { confirmedPrune, stack }: CommandOf<"sync">,

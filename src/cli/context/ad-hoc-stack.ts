@@ -43,8 +43,8 @@ export interface AdHocStack {
 }
 
 /**
- * Reads the kubeconfig and the source, so that a mistake in either ends the command before anything is written.
- *
+ * Reads the kubeconfig and the source, so that a mistake in either stops the command before
+ * anything is written.
  * @throws {AgentError}
  */
 export async function describeAdHocStack(
@@ -58,7 +58,7 @@ export async function describeAdHocStack(
   }
 }
 
-/** Git errors name configuration keys. Without a file, they must name the flags instead. */
+/** Replaces the configuration keys in a Git error with the equivalent flags. */
 function withFlagNames(message: string): string {
   return message
     .replace(/(?:source\.tokenFile or )?source\.tokenEnv/, "--token-env")
@@ -109,7 +109,8 @@ async function readAdHocStack(
     source: withoutUnset({ url, ...ref, path, tokenEnv }),
     namespace: options.namespace ?? (target.namespace || "default"),
   };
-  // Two sources can get the same name, and must not delete each other's objects.
+  // Pruning is off, because two sources can get the same stack name and must not delete each
+  // other's objects.
   const config = await buildAdHocConfig(
     { ...settings, prune: { enabled: false } },
     options,

@@ -43,13 +43,12 @@ export interface CommandContext {
   /** Reads a file. The value is `undefined` if the file does not exist. */
   readonly readConfig: (path: string) => Promise<Parsed<string | undefined>>;
   /**
-   * Calls `take` at once and whenever the file may have changed, one call at a time. If `take`
-   * returns false, it is called again after a delay. It must not throw.
-   *
-   * @returns the stop function.
+   * Calls `reload` immediately and whenever the file may have changed, one call at a time. If
+   * `reload` returns false, it is called again after a delay. It must not throw.
+   * @returns a function that stops watching.
    */
   readonly watchConfig: (path: string, take: () => Promise<boolean>) => () => void;
-  /** Closes the cluster connection. The next stack that is opened makes a new one. */
+  /** Closes the cluster connection. Opening the next stack reconnects. */
   readonly disconnect: () => Promise<void>;
   /**
    * Creates the example repository if the configuration names it and it does not exist yet.
@@ -79,9 +78,9 @@ export interface CommandContext {
   readonly locateSource: SourceLocator;
   /** @throws {SourceError} when the stack's credentials may not push. */
   readonly checkPush: (config: AgentConfig, stack: StackConfig) => Promise<void>;
-  /** Never replaces a file. */
+  /** Creates a file. An existing file is reported, not replaced. */
   readonly createFile: (path: string, text: string) => Promise<readonly Problem[]>;
-  /** Removed when the process exits. */
+  /** Creates a folder that is removed when the process exits. */
   readonly temporaryFolder: () => Promise<string>;
   readonly isInPod: boolean;
   /** SHA-256 of a text in base64url without padding. */
@@ -100,8 +99,7 @@ export interface CommandContext {
   ) => Promise<Parsed<WorkTreePort>>;
   /**
    * Starts the servers for probes, the status page and, if configured, webhooks.
-   *
-   * @returns the stop function.
+   * @returns a function that stops them.
    * @throws {ListenError}
    */
   readonly serve: (config: AgentConfig, live: ServerCallbacks) => Promise<() => Promise<void>>;
@@ -143,7 +141,7 @@ interface ServerCallbacks {
 
 /** The terminal or pipe that progress goes to. */
 export interface Screen {
-  /** Set by `--log-format json`: everything goes through this log. */
+  /** The log that replaces the screen's output under `--log-format json`. */
   readonly log?: LogPort;
   readonly isTerminal: boolean;
   readonly palette: Palette;

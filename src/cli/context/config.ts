@@ -11,7 +11,7 @@ export interface LoadedConfig {
   readonly config: AgentConfig;
   /** The stacks that the command selects. */
   readonly stacks: readonly StackConfig[];
-  /** There is no configuration file, so the stack has only defaults. */
+  /** Set if there is no configuration file, so the stack has only defaults. */
   readonly isDefault?: boolean;
   readonly preview?: PreviewSource;
 }

@@ -8,7 +8,10 @@ import type { CommandContext } from "./command-context.ts";
 
 export type ObjectCommand = CommandOf<"blame" | "consumers" | "disown" | "release" | "adopt">;
 
-/** The command with full ids in place of the typed ones. @throws {ClusterError} */
+/**
+ * Replaces the command's object ids, which may be abbreviated, with full ones.
+ * @throws {ClusterError}
+ */
 export async function withFullIds(
   command: ObjectCommand,
   config: AgentConfig,

@@ -19,7 +19,8 @@ export function showDocument<Document extends object>(
  */
 export function renderJson(document: object): string {
   const text = JSON.stringify(document, null, 2).replaceAll(
-    // Control characters below 0x20 are escaped already; the raw line breaks are the indentation's.
+    // JSON.stringify has escaped the characters below 0x20; the remaining line breaks are
+    // formatting.
     /[\u007F-\u009F\p{Cf}\p{Co}\u2028\u2029]/gu,
     escapeCharacter,
   );

@@ -8,7 +8,10 @@ import type { Palette } from "../terminal/palette.ts";
 import { renderJson } from "./document.ts";
 import { EXIT_CODES } from "./exit-code.ts";
 
-/** Prints the validation errors that end a command. @returns the exit code. */
+/**
+ * Prints the validation errors that stop a command.
+ * @returns the exit code.
+ */
 export function showValidationErrors(
   { output }: Pick<CommandOptions, "output">,
   problems: readonly Problem[],
@@ -27,7 +30,10 @@ export function renderValidationErrors(problems: readonly Problem[], palette: Pa
   );
 }
 
-/** Prints the API, Git or forge error that ends a command. @returns the exit code. */
+/**
+ * Prints the API, Git or forge error that stops a command.
+ * @returns the exit code.
+ */
 export function showApiError(
   { output }: Pick<CommandOptions, "output">,
   error: ErrorStatus,
@@ -43,7 +49,10 @@ export function renderApiError(error: ErrorStatus, palette: Palette): string {
   return paintLines([[{ text: `error: ${describeApiError(error)}`, tone: "bad" }]], palette);
 }
 
-/** Only the stack trace of an internal error. Its other fields may contain a cluster object. */
+/**
+ * The stack trace of an internal error, without its other fields, which may contain a cluster
+ * object.
+ */
 export function stackTraceOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }

@@ -3,9 +3,9 @@ import { isTipRejected } from "../../core/report/documents/status-predicates.ts"
 
 /** The exit codes, for scripts. */
 export const EXIT_CODES = {
-  /** Also when drift was found and reverted. */
+  /** Success, also when drift was found and reverted. */
   inSync: 0,
-  /** Open drift, or an object that is held, stalled, rejected or not rolled out. */
+  /** Unresolved drift, or an object that is held, stalled, rejected or not rolled out. */
   open: 1,
   /** Invalid arguments, configuration or manifests. */
   problem: 2,

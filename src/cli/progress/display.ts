@@ -14,6 +14,7 @@ import { logPass } from "./log-entries.ts";
 /** Live progress of stacks: a frame that is redrawn on a terminal, a line for each change in a pipe. */
 export interface Progress {
   /**
+   * Displays a stack's new status.
    * @param holder The other agent that holds the stack's Lease, if any. Its writes are not shown as
    * ours.
    */
@@ -127,7 +128,10 @@ function terminalProgress(screen: Screen, now: () => number): Progress {
   const history = openStatusHistory(now);
   const frame = openTerminalFrame(screen);
 
-  /** The frame shows only the current state, so new drift is printed above it, where it stays. */
+  /**
+   * Prints new drift above the frame, where it stays visible. The frame shows only the current
+   * state.
+   */
   function printNewDrift(status: StackStatus): void {
     const { previous, times } = history.next(status);
     const newDrift = describeNewDrift(previous, status, times);
@@ -155,7 +159,7 @@ function terminalProgress(screen: Screen, now: () => number): Progress {
 }
 
 /**
- * Starts like a line of the frame, but is wrapped rather than cut, because a field path can be
+ * The lines for one drift. They are wrapped rather than truncated, because a field path can be
  * longer than a row.
  */
 function driftLines(stack: string, text: string, columns: number): readonly Line[] {

@@ -53,7 +53,7 @@ interface TierRows {
   readonly details: readonly Line[];
 }
 
-/** If the frame does not fit, settled tiers are dropped first. */
+/** The frame's lines for one stack. If they do not fit, settled tiers are dropped first. */
 function frameOf(stack: StackStatus, view: FrameView): readonly Line[] {
   const name = nameObjects(stack);
   const holder = view.holders?.get(stack.name);

@@ -56,7 +56,7 @@ export function progressLines(
     .concat(inSyncLines(step));
 }
 
-/** Epoch milliseconds. */
+/** The times that progress is relative to, in epoch milliseconds. */
 export interface ProgressTimes {
   readonly nowMs: number;
   /** When this display started, or when another agent last led the stack. */
@@ -99,7 +99,10 @@ interface ProgressStep extends TextOptions {
   readonly next: StackStatus;
 }
 
-/** During an outage the objects in the status are stale, so only new errors are printed. */
+/**
+ * The lines during an outage. The objects in the status are stale, so only new errors and the
+ * summary are printed.
+ */
 function outageLines(step: ProgressStep): readonly string[] {
   const { previous, next } = step;
   const errors = errorLines(step).map((text) => paintLine([`${next.name}: ${text}`], PLAIN));
@@ -212,7 +215,10 @@ function objectChanges(
   ];
 }
 
-/** At the start there is no previous status, so only the writes of this pass count. */
+/**
+ * Whether the object was applied since the previous status. Without a previous status, only the
+ * writes of this pass count.
+ */
 function wasApplied(
   { action, appliedRevision }: ObjectStatus,
   before: ObjectStatus | undefined,
@@ -239,7 +245,8 @@ function isPhaseHidden(object: ObjectStatus, { previous, next }: ProgressStep): 
 }
 
 /**
- * `have` changes with every pod, so it is left out: a pipe gets a new line only for a new reason.
+ * A key for a blocker. It omits the running version, which changes with every pod, so that only a
+ * new reason prints a new line.
  */
 function blockerIdentity({ to, gate, reason }: ObjectStatus["blockers"][number]): string {
   return JSON.stringify([to, gate, reason]);
@@ -291,7 +298,10 @@ function orphanLines({ previous, next, name }: ProgressStep): readonly string[] 
   });
 }
 
-/** An orphan's reason may change often, so a pipe gets a new line only for a new action. */
+/**
+ * A key for an orphan. It omits the reason, which may change often, so that only a new action
+ * prints a new line.
+ */
 function orphanState({ id, action }: OrphanStatus): string {
   return JSON.stringify([id, action]);
 }

@@ -148,8 +148,8 @@ function isOnlyObserved({ mode, modeFrom }: ObjectStatus): boolean {
 }
 
 /**
- * In observe mode a sync writes nothing, except what the user requests with an annotation on the
- * object.
+ * Whether observe mode suppresses the object's change. It allows only the writes that the user
+ * requests with an annotation on the object.
  */
 function isObservedOnly(object: ObjectStatus): boolean {
   return object.mode === "observe" && object.writes === undefined && verbOf(object) !== "skip";
@@ -168,13 +168,19 @@ function verbOf(object: ObjectStatus): Verb | undefined {
   return action === "prune" ? "delete" : action;
 }
 
-/** A restart that is due but not allowed by the mode is listed too. */
+/**
+ * The verb for an object that is not applied: it may release fields, or leave a due restart that
+ * its mode does not allow.
+ */
 function verbOfKept({ conditions, releases }: ObjectStatus): Verb | undefined {
   if (releases !== undefined) return "release";
   return conditions.some(({ type }) => type === "RestartDue") ? "leave" : undefined;
 }
 
-/** Even with nothing to revert, removing the request's annotation is a write. */
+/**
+ * Whether an annotation requests a revert. Even with nothing to revert, removing that annotation is
+ * a write.
+ */
 function isRevertRequested({ conditions }: ObjectStatus): boolean {
   return conditions.some(({ type }) => type === "RevertRequested");
 }
@@ -217,7 +223,9 @@ function firstBlockerText({ blockers: [first, ...more] }: ObjectStatus, view: Te
 
 const DIFF_LINES_MAX = 200;
 
-/** The values of a revert are listed with the drift. */
+/**
+ * The lines of an object's diff. A revert has none, because its values are listed with the drift.
+ */
 function listDiff({ action, blockers, diff }: ObjectStatus): readonly Line[] {
   if (diff === undefined || (action === "revert" && blockers.length === 0)) return [];
   return diffLines(diff.fields, DIFF_LINES_MAX).map((text) => [
@@ -226,7 +234,9 @@ function listDiff({ action, blockers, diff }: ObjectStatus): readonly Line[] {
   ]);
 }
 
-/** "No pod restarts" is mentioned only for a take-over. */
+/**
+ * The suffix that states whether pods restart. "No pod restarts" is mentioned only for a take-over.
+ */
 function restartText({ action, restartsPods, takesOver = [] }: ObjectStatus): string {
   if (restartsPods === true) return action === "restart" ? "" : "; its pods would be replaced";
   return restartsPods === false && takesOver.length > 0 ? "; no pod restarts" : "";
@@ -250,7 +260,10 @@ function countsText(stack: StackStatus): string {
   return parts.length === 0 ? "nothing to do" : parts.join(", ");
 }
 
-/** An orphan that is already being deleted needs no write. A suspended stack lists no writes at all. */
+/**
+ * The orphans that a sync would delete, without those already being deleted. A suspended stack
+ * lists no writes, so all its prunes count.
+ */
 function findPruned({ orphans, suspended }: StackStatus): StackStatus["orphans"] {
   return orphans.filter(
     ({ action, writes }) => action === "prune" && (writes !== undefined || suspended !== undefined),

@@ -5,7 +5,7 @@ import { describeState } from "../../core/report/messages/stack-state.ts";
 import type { Line } from "../terminal/line.ts";
 import type { Tone } from "../terminal/palette.ts";
 
-/** The state of a stack in one sentence, starting with the worst. */
+/** The state of a stack in one sentence, with the most severe finding first. */
 export function summarizeStack(stack: StackStatus): Line {
   return [{ text: stack.name, tone: "strong" }, ": ", describeState(stack)];
 }

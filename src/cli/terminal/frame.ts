@@ -22,9 +22,9 @@ const CLEAR_REST_OF_LINE = "\u001B[K";
 const CLEAR_BELOW = "\u001B[J";
 
 /**
- * Each redraw is a single write that overwrites line by line and clears only the remainder, which
- * avoids flicker. The cursor stays visible, so that a killed process leaves a usable terminal.
- *
+ * Opens a frame. Each redraw is a single write that overwrites line by line and clears only the
+ * remainder, which avoids flicker. The cursor stays visible, so that a killed process leaves a
+ * usable terminal.
  * @see https://www.ecma-international.org/publications-and-standards/standards/ecma-48/
  */
 export function openTerminalFrame(terminal: Terminal): TerminalFrame {

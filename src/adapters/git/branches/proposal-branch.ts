@@ -88,7 +88,7 @@ class RemoteProposalBranch implements ProposalBranchPort {
     await this.#options.clone.close();
   }
 
-  /** `undefined` if the server does not serve the commit. Such a commit is not treated as ours. */
+  /** Fetches and parses a commit. Returns `undefined` if the server does not serve it. */
   async #read(commit: string): Promise<BranchCommit | undefined> {
     const { clone, committer } = this.#options;
     if (!(await clone.tryFetch(commit))) return undefined;

@@ -42,7 +42,10 @@ export function openReportBranch(
   return new RemoteReportBranch({ ...reports, clone, clock, where: `${url} ${branch}` });
 }
 
-/** Discards reports. A repository that is named on the command line is only read. */
+/**
+ * A report branch that discards reports, for a repository that must only be read, such as one named
+ * on the command line.
+ */
 export const NO_REPORT_BRANCH: ReportBranchPort = {
   readFiles: async () => new Map(),
   commit: async () => undefined,
@@ -168,7 +171,8 @@ class LocalReportBranch implements ReportBranchPort {
   }
 
   /**
-   * Opens a new store each time, because a cached one would miss objects that `git gc` has moved.
+   * Runs `work` with a newly opened store. A cached store would miss objects that `git gc` has
+   * moved.
    */
   async #withStore<Result>(work: (store: ObjectStore) => Promise<Result>): Promise<Result> {
     const { folder } = this.#options;
@@ -206,7 +210,7 @@ const TRIES_MAX = 8;
 const FIRST_WAIT_MS = 50;
 const WAIT_MAX_MS = 2_000;
 
-/** `lost` means that another writer moved the branch first. */
+/** The result of one attempt to commit. `lost` means that another writer moved the branch first. */
 type CommitAttempt =
   | { readonly kind: "done"; readonly commit: string | undefined }
   | { readonly kind: "lost" };

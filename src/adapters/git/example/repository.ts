@@ -6,8 +6,8 @@ import type { CommittedEdit, WorkTreeEdit } from "../../../ports/demo-environmen
 import { translateFileError } from "../../files/errors.ts";
 
 /**
- * Written to the example repository's own config, so that `git commit` and `git revert` work on a
- * machine without a Git identity.
+ * The author in the example repository's own config. It lets `git commit` and `git revert` work on
+ * a machine without a Git identity.
  */
 const AUTHOR = { name: "Example author", email: "author@example.invalid" };
 

@@ -11,7 +11,10 @@ const INSTALL = {
   gpgv: "install GnuPG (apt-get install gpgv, brew install gnupg) to verify OpenPGP signatures",
 } as const;
 
-/** The absolute path of a program. @throws {SourceError} `program-missing`, saying how to install it. */
+/**
+ * The absolute path of a program.
+ * @throws {SourceError} `program-missing`, with installation advice.
+ */
 export async function requireProgram(
   name: keyof typeof INSTALL,
   searchPath: string,

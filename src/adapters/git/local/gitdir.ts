@@ -38,7 +38,10 @@ export async function dotGit(folder: string): Promise<string> {
   return target === undefined ? folder : resolve(folder, target.trim());
 }
 
-/** A linked work tree keeps objects and branches in the main one. */
+/**
+ * The Git folder that holds the objects and branches. For a linked work tree, that is the main work
+ * tree's.
+ */
 async function commonFolder(gitdir: string): Promise<string> {
   const target = (await readTextFile(join(gitdir, "commondir"))).trim();
   return target === "" ? gitdir : resolve(gitdir, target);

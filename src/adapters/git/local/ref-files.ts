@@ -70,7 +70,7 @@ async function readPackedRefs(gitdir: string): Promise<ReadonlyMap<string, strin
   return new Map([...rows].map(([, id = "", name = ""]) => [name, id]));
 }
 
-/** Returns an empty string if the file does not exist. */
+/** Reads a text file. Returns an empty string if it does not exist. */
 export async function readTextFile(path: string): Promise<string> {
   try {
     return await readFile(path, "utf8");
@@ -100,7 +100,7 @@ function rethrowUnlessMissing(error: unknown, path: string): void {
 interface RefUpdate {
   readonly gitdir: string;
   readonly ref: string;
-  /** `undefined`: the ref must not exist. */
+  /** The ref's current value, or `undefined` if the ref must not exist. */
   readonly expected: string | undefined;
   readonly value: string;
 }
@@ -153,7 +153,8 @@ async function openLock(lock: string, ref: string): Promise<FileHandle | undefin
 }
 
 /**
- * The file system detects name conflicts between loose refs. Packed refs need an explicit check.
+ * Throws if the ref's name conflicts with a packed ref. The file system detects conflicts only
+ * between loose refs.
  */
 async function checkPackedConflict(update: RefUpdate): Promise<void> {
   const packed = [...(await readPackedRefs(update.gitdir)).keys()];

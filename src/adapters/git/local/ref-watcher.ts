@@ -8,9 +8,14 @@ import { findRef, HEADS, TAGS } from "../store/refs.ts";
 import { findGitdir } from "./gitdir.ts";
 import { listLocalRefs } from "./ref-files.ts";
 
-/** Several files change in one push or commit; they count as one change. */
+/**
+ * File events within this time count as one change, because a push or commit changes several files.
+ */
 const COALESCE_MS = 50;
-/** Polling covers folders that do not exist yet, and file systems without change events. */
+/**
+ * How often the ref is polled. Polling covers folders that do not exist yet, and file systems
+ * without change events.
+ */
 const POLL_MS = 2_000;
 
 interface WatchOptions {
@@ -27,7 +32,7 @@ interface WatchOptions {
  */
 export class RefWatcher {
   readonly #options: WatchOptions;
-  /** `null` until the first read. */
+  /** The ref's last value, or `null` until the first read. */
   #value: string | undefined | null = null;
   #watchers: FSWatcher[] = [];
   #watched = "";
@@ -77,8 +82,8 @@ export class RefWatcher {
       return (await findRef(this.#options.ref, async (prefix) => listLocalRefs(gitdir, prefix)))
         ?.oid;
     } catch (error) {
-      // The error code stands in for the value, so a repository that disappears or returns counts
-      // as a change.
+      // Return the error code as the value, so that a repository that disappears or reappears
+      // counts as a change.
       if (error instanceof SourceError) return error.code;
       throw error;
     }

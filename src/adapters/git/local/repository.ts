@@ -105,8 +105,8 @@ export class LocalRepository implements SourcePort {
   }
 
   /**
-   * Runs for every `findTip`, because the repository may be created or replaced while the agent
-   * runs.
+   * Opens the object store. Every `findTip` calls this, because the repository may be created or
+   * replaced while the agent runs.
    */
   async #open(): Promise<OpenedStore> {
     const { folder, seedFolder: madeFrom } = this.#options;
@@ -125,7 +125,8 @@ export class LocalRepository implements SourcePort {
   }
 
   /**
-   * Retries once after a missing object, because a concurrent `git gc` moves objects between packs.
+   * Runs a read, after verifying the commit's signature. It retries once after a missing object,
+   * because a concurrent `git gc` moves objects between packs.
    */
   async #readWithRetry<Result>(
     commit: string | undefined,

@@ -11,7 +11,7 @@ import type { Transport } from "../transport/transport.ts";
 import { RemoteClone } from "./clone.ts";
 import { DEFAULT_GIT_LIMITS, type GitLimits } from "./limits.ts";
 
-/** Passed in by `main.ts`. This adapter never reads the environment. */
+/** What a Git repository needs from the environment. `main.ts` reads it. */
 export interface RepositoryOptions extends NetworkSettings {
   /** The stack's own work folder. */
   readonly workDir: string;
@@ -19,7 +19,7 @@ export interface RepositoryOptions extends NetworkSettings {
   readonly configFolder: string;
   /** The value of the variable that `tokenEnv` names. */
   readonly token: string | undefined;
-  /** Used only for a source that sets `githubApp`. */
+  /** The token source for a repository that sets `githubApp`. */
   readonly githubApp?: { readGitToken(): Promise<string> } | undefined;
   /** The value of PATH. */
   readonly searchPath: string;

@@ -24,15 +24,17 @@ import { type PushOutcome, pushCommit } from "./push.ts";
 
 const REMOTE = "origin";
 /**
- * isomorphic-git never repacks, and searches every pack for each object. Beyond this, a new clone
- * is cheaper.
+ * With more packs than this, the clone is replaced. isomorphic-git never repacks, and searches
+ * every pack for each object.
  */
 const PACKS_MAX = 256;
-/** Each push leaves a handful of loose objects. */
+/**
+ * After more pushes than this, the clone is replaced, because each push leaves a few loose objects.
+ */
 const PUSHES_MAX = 500;
 /** The depths to try when the server does not serve a commit by its id. */
 const FETCH_DEPTHS: readonly number[] = [50, 500, 5_000];
-/** This much history is always worth fetching, however small the clone is. */
+/** A fetch of history may always download this much, however small the clone is. */
 const HISTORY_BYTES_MIN = 4 * 1024 * 1024;
 
 /** One branch, tag or commit of a remote repository, and where its clone lives. */
@@ -58,7 +60,10 @@ export class RemoteClone {
   #generation = 0;
   #deepestFetch = 0;
   #pushes = 0;
-  /** A tag has no tracking ref, so this tells the server what the clone already has. */
+  /**
+   * The last fetched commit. A fetch of a tag, which has no tracking ref, reports it to the server
+   * as already present.
+   */
   #lastTip: string | undefined;
 
   constructor(remote: CloneOptions) {
@@ -66,7 +71,10 @@ export class RemoteClone {
     this.store = new ObjectStore(remote.gitdir);
   }
 
-  /** The selected commit, fetched unless it is already here; `undefined` when the remote has no such branch or tag. */
+  /**
+   * The commit of the branch or tag, fetched unless the clone has it. `undefined` if the remote has
+   * no such ref.
+   */
   async findTip(): Promise<string | undefined> {
     const { ref } = this.#remote;
     if (ref.commit !== undefined) {
@@ -119,12 +127,17 @@ export class RemoteClone {
     }
   }
 
-  /** Fetches a commit unless the clone has it. Throws `lost-commit` if the remote does not. */
+  /**
+   * Fetches a commit unless the clone has it. Throws `lost-commit` if the remote does not have it
+   * either.
+   */
   async fetchCommit(commit: string): Promise<void> {
     await this.#exclusively(async () => await this.#fetchCommit(commit));
   }
 
-  /** Fetches more history. False when that was done before, or the history is too large. */
+  /**
+   * Fetches more history. Returns false if that was done before, or if the history is too large.
+   */
   async deepen(): Promise<boolean> {
     return await this.#exclusively(async () => {
       const depth = FETCH_DEPTHS[1] ?? 0;
@@ -243,15 +256,18 @@ export class RemoteClone {
   }
 
   /**
-   * Merging a branch that began before the shallow clone makes the server send all older history. That download is
-   * abandoned once it costs clearly more than a new clone.
+   * The download limit for a fetch of history, a little above the cost of a new clone. Merging a
+   * branch that began before the shallow clone makes the server send all older history.
    */
   async #historyBytesMax(): Promise<number> {
     const { gitdir, limits } = this.#remote;
     return Math.min(limits.fetchBytesMax, HISTORY_BYTES_MIN + (await largestPackBytes(gitdir)));
   }
 
-  /** Not every server serves a commit by SHA, so refs that point to it and the history of our ref are tried next. */
+  /**
+   * Fetches a commit by its SHA. Not every server allows that, so it then tries a tag that points
+   * to the commit, and the history of our ref.
+   */
   async #fetchCommit(commit: string): Promise<void> {
     const { url, gitdir, limits } = this.#remote;
     const bytesMax = limits.cloneBytesMax;
@@ -302,7 +318,10 @@ export class RemoteClone {
     this.#pushes = 0;
   }
 
-  /** Clones beside the old clone and swaps, so that a crash leaves one or the other. */
+  /**
+   * Clones into a new folder and then replaces the old clone, so that a crash leaves no partial
+   * clone in its place.
+   */
   async #reclone(remoteRef: string): Promise<string> {
     const { gitdir, limits, url } = this.#remote;
     await removeAbandoned(gitdir);
@@ -336,8 +355,8 @@ export class RemoteClone {
   }
 
   /**
-   * Servers reject a fetch by id in many ways that look like an outage. The caller's next fetch
-   * tells the two apart.
+   * Tries to fetch a commit by its id, and ignores `unreachable`. Servers reject such a fetch in
+   * many ways that look like an outage; a real outage also fails the caller's next fetch.
    */
   async #fetchById(commit: string): Promise<void> {
     try {
@@ -376,7 +395,8 @@ export class RemoteClone {
       http: advertiseHead(transport.client(requestLimits), branch),
       url: libraryUrl(url),
       remote: REMOTE,
-      // The tracking ref tells the server what is here already; a short name would not be found.
+      // The library reports this ref to the server as already present. It would not resolve a short
+      // name.
       ref: (followsBranch(ref) ? undefined : this.#lastTip) ?? `refs/remotes/${REMOTE}/${branch}`,
       remoteRef,
       singleBranch: true,

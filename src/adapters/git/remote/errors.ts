@@ -36,7 +36,7 @@ export function translateGitError(
   return error;
 }
 
-/** Returns `undefined` if the remote does not have the ref. */
+/** Fetches a ref. Returns `undefined` if the remote does not have it. */
 export async function fetchIfExists(
   request: Parameters<typeof fetchPack>[0],
 ): Promise<FetchResult | undefined> {

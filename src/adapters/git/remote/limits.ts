@@ -3,15 +3,15 @@ export interface GitLimits {
   readonly connectTimeoutMs: number;
   /** The longest wait for a response to start, and between two of its chunks. */
   readonly idleTimeoutMs: number;
-  /** For listing refs, or a push. */
+  /** The time limit for listing refs, or for a push. */
   readonly shortTimeoutMs: number;
-  /** For a clone or a fetch. */
+  /** The time limit for a clone or a fetch. */
   readonly packTimeoutMs: number;
   readonly refsBytesMax: number;
   readonly cloneBytesMax: number;
   /**
-   * For an incremental fetch. A larger one, as after a rewritten branch, is replaced by a new
-   * shallow clone.
+   * The size limit of an incremental fetch. A larger fetch, as after a rewritten branch, is
+   * replaced by a new shallow clone.
    */
   readonly fetchBytesMax: number;
 }

@@ -12,7 +12,10 @@ import {
 import { bodyFrom, bytesOf } from "../transport/transport.ts";
 import { findRemoteTip, type Remote } from "./advertised-refs.ts";
 
-/** `behind` means that the branch has moved. The caller must fetch and commit again. */
+/**
+ * The result of a push. `behind` means that the branch has moved, so the caller must fetch and
+ * commit again.
+ */
 export type PushOutcome = "pushed" | "behind";
 
 const TEXT_MAX = 500;
@@ -113,9 +116,8 @@ async function updateRemoteRef(
 }
 
 /**
- * Band 1 carries the status report. The others carry messages of the server and its hooks, split at
- * any byte.
- *
+ * Splits a side-band response. Band 1 carries the status report. The others carry messages of the
+ * server and its hooks, split at any byte.
  * @see https://git-scm.com/docs/pack-protocol#_packfile_data
  */
 function splitBands(lines: readonly PktLine[]): { report: Buffer; serverText: string } {

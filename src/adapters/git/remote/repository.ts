@@ -7,7 +7,10 @@ import type { GitCommit } from "../store/commit-format.ts";
 import { CommitReader } from "../store/commit-reader.ts";
 import type { RemoteClone } from "./clone.ts";
 
-/** A remote repository, read through a shallow clone that is fetched, healed and replaced as needed. */
+/**
+ * A remote repository, read through a shallow clone that is fetched, repaired and replaced as
+ * needed.
+ */
 export class RemoteRepository implements SourcePort {
   readonly #clone: RemoteClone;
   readonly #verifier: CommitVerifier | undefined;
@@ -57,8 +60,8 @@ export class RemoteRepository implements SourcePort {
   }
 
   /**
-   * Returns `unknown` for a commit that the remote no longer has. If the history is too short, it
-   * is deepened once.
+   * How two commits are related, or `unknown` if the remote no longer has one of them. If the
+   * history is too short, it is deepened once.
    */
   async relate(commit: string, other: string): Promise<CommitRelation> {
     if (commit === other) return "same";
@@ -76,7 +79,7 @@ export class RemoteRepository implements SourcePort {
     return await this.#relateLocally(commit, other);
   }
 
-  /** A remote repository has no change events. */
+  /** Does nothing, because a remote repository has no change events. */
   watch(): () => void {
     return () => undefined;
   }
@@ -85,7 +88,10 @@ export class RemoteRepository implements SourcePort {
     await this.#clone.close();
   }
 
-  /** Every read of a commit passes through here, so none skips the signature check. */
+  /**
+   * Fetches a commit, verifies its signature, and runs `work`. Every read of a commit must use
+   * this.
+   */
   async #readVerified<Result>(commit: string, work: () => Promise<Result>): Promise<Result> {
     return await this.#clone.rollout(async () => {
       await this.#ensureFetched(commit);

@@ -106,7 +106,7 @@ export function chooseCommitter(
   };
 }
 
-/** Git accepts only signatures in this namespace. */
+/** The signature namespace that Git requires. */
 const NAMESPACE = "git";
 const HASH = "sha512";
 const VERSION = Buffer.of(0, 0, 0, 1);
@@ -159,8 +159,7 @@ function toEd25519Key(key: KeyObject): SshKey {
 }
 
 /**
- * For RSA, the signature's type names the hash, and so differs from the key's type.
- *
+ * Converts an RSA key. The signature's type names the hash, and so differs from the key's type.
  * @see https://www.rfc-editor.org/rfc/rfc8332
  */
 function toRsaKey(key: KeyObject): SshKey {

@@ -6,7 +6,7 @@ import { requireProgram, withPrivateFiles } from "../keys/programs.ts";
 import type { ObjectStore } from "../store/object-store.ts";
 
 const PROGRAM_TIMEOUT_MS = 30_000;
-/** A verdict is checked again after this time, because keys expire. */
+/** How long a successful verification is cached. Keys can expire. */
 const VERDICT_TTL_MS = 600_000;
 const UNTRUSTED = "is not signed by a valid key in source.verify.keysFile";
 const ALTERED = "has a signature that does not match its content";
@@ -32,7 +32,11 @@ export class CommitVerifier {
     this.#options = options;
   }
 
-  /** @throws {SourceError} `unverified-commit`; `cannot-verify` or `program-missing` when there is no verdict. */
+  /**
+   * Verifies a commit's signature.
+   * @throws {SourceError} `unverified-commit`; `cannot-verify` or `program-missing` if the check
+   * cannot run.
+   */
   async verify(store: ObjectStore, commit: string): Promise<void> {
     const { keysFile } = this.#options;
     const keys = await readKeyFile(keysFile, "source.verify.keysFile", "cannot-verify");
@@ -99,7 +103,10 @@ async function findSshRejection(run: Run): Promise<string | undefined> {
   return checked.isOk ? untrusted(/SHA256:\S+/.exec(checked.stdout)?.[0]) : ALTERED;
 }
 
-/** gpgv can exit with 0 for an expired or revoked key, so its status lines decide. */
+/**
+ * Why an OpenPGP signature is rejected, if it is. This reads gpgv's status lines, because it can
+ * exit with 0 for an expired or revoked key.
+ */
 async function findOpenPgpRejection(run: Run): Promise<string | undefined> {
   const { isOk, stdout } = await run(
     "--homedir=.",
@@ -148,7 +155,7 @@ async function runProgram(
 }
 
 interface TrustedKeys {
-  /** In the ALLOWED SIGNERS format of ssh-keygen(1). */
+  /** SSH keys in the ALLOWED SIGNERS format of ssh-keygen(1). */
   readonly allowedSigners: string;
   /** Binary OpenPGP packets; gpgv does not read ASCII armor. */
   readonly keyring: Buffer;
@@ -156,7 +163,7 @@ interface TrustedKeys {
 
 const OPENPGP_BLOCK =
   /^[ \t]*-----BEGIN PGP PUBLIC KEY BLOCK-----[^]*?-----END PGP PUBLIC KEY BLOCK-----/gm;
-/** Matches neither armor headers nor the checksum, which starts with `=`. */
+/** A line of key data. It matches neither armor headers nor the checksum, which starts with `=`. */
 const BASE64_LINE = /^[ \t]*[A-Za-z0-9+/]+=*[ \t]*$/gm;
 const SSH_KEY = /(?:^|\s)(?:ssh|ecdsa|sk)-\S+\s+AAAA/;
 

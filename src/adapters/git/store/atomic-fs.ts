@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import * as files from "node:fs/promises";
 import { dirname, join } from "node:path";
 
-/** Git makes its objects read-only. Other files follow the umask. */
+/** The mode of Git objects, which are read-only. Other files follow the umask. */
 const OBJECT_MODE = 0o444;
 const FILE_MODE = 0o666;
 

@@ -5,7 +5,7 @@ import { errorCode } from "../../files/errors.ts";
 /** An unfinished clone older than this was left by a crashed process. */
 const ABANDONED_AFTER_MS = 3_600_000;
 
-/** Returns 0 if the clone does not exist. */
+/** The number of packs in a clone, or 0 if it does not exist. */
 export async function countPacks(gitdir: string): Promise<number> {
   const folder = join(gitdir, "objects/pack");
   if (!(await exists(folder))) return 0;
@@ -20,7 +20,7 @@ export async function largestPackBytes(gitdir: string): Promise<number> {
   return Math.max(0, ...(await Promise.all(sizes)));
 }
 
-/** Removes what a crash left of an unfinished clone beside this one. */
+/** Removes the unfinished clones (`<gitdir>.new-…`) that crashed processes left. */
 export async function removeAbandoned(gitdir: string): Promise<void> {
   const parent = dirname(gitdir);
   await mkdir(parent, { recursive: true });

@@ -4,7 +4,7 @@ import type { ObjectStore } from "./object-store.ts";
 export interface GitCommit {
   readonly tree: string;
   readonly parents: readonly string[];
-  /** `Ada Lovelace <ada@example.com>`. */
+  /** The name and email address: `Ada Lovelace <ada@example.com>`. */
   readonly author: string;
   /** In the same format as `author`. */
   readonly committer: string;
@@ -33,7 +33,7 @@ export function parseGitCommit(bytes: Uint8Array): GitCommit | undefined {
   };
 }
 
-/** Strips the timestamp and time zone that follow the email address. */
+/** The author or committer, without the timestamp and time zone. */
 function personOf(headers: readonly string[], role: string): string {
   return (valuesOf(headers, role)[0] ?? "").replace(/ -?\d+ [+-]\d{4}$/, "");
 }
@@ -43,7 +43,10 @@ function valuesOf(headers: readonly string[], name: string): readonly string[] {
   return headers.filter((line) => line.startsWith(prefix)).map((line) => line.slice(prefix.length));
 }
 
-/** Whether the store has the commit with its root tree; the rest came in the same pack, which is checked as a whole. */
+/**
+ * Whether the store has the commit and its root tree. Its other objects came in the same pack,
+ * which is checked as a whole.
+ */
 export async function hasCommit(store: ObjectStore, id: string): Promise<boolean> {
   const found = await store.find(id);
   const commit = found?.type === "commit" ? parseGitCommit(found.bytes) : undefined;

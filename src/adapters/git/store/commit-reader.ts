@@ -21,7 +21,7 @@ export class CommitReader {
     this.#blobs = new BlobReader(store);
   }
 
-  /** `undefined` when the store does not hold the commit. */
+  /** Reads a commit, or returns `undefined` if the store does not have it. */
   async findCommit(id: string): Promise<GitCommit | undefined> {
     const found = await this.#store.find(id);
     if (found === undefined) return undefined;
@@ -71,10 +71,13 @@ export class CommitReader {
   }
 }
 
-/** Parsed files are cached elsewhere. This is for the files that charts and kustomizations read at every commit. */
+/**
+ * The size of the blob cache. It serves the files that charts and kustomizations read at every
+ * commit; parsed files are cached elsewhere.
+ */
 const CACHED_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Reads blobs, the recent ones from memory. */
+/** Reads blobs through an LRU cache. */
 class BlobReader {
   readonly #store: ObjectStore;
   readonly #recent = new LRUCache<string, Uint8Array>({

@@ -20,14 +20,14 @@ export interface Committer {
 /** Signs the text of a commit object that has no signature yet. @returns the signature, armored. @throws {SourceError} */
 export type SignCommit = (text: string) => Promise<string>;
 
-/** Without a parent, it is a root commit. */
+/** A commit to write. Without a parent, it is a root commit. */
 interface CommitRequest {
   readonly store: ObjectStore;
   readonly parent: string | undefined;
   readonly change: ReportBranchChange;
   readonly committer: Committer;
   readonly sign: SignCommit | undefined;
-  /** Epoch milliseconds. */
+  /** The commit time in epoch milliseconds. */
   readonly atMs: number;
 }
 
@@ -46,7 +46,7 @@ export interface WrittenCommit {
   readonly made: ReadonlySet<string>;
 }
 
-/** Records the ids of the objects that it writes. */
+/** A store, and the ids of the objects written to it so far. */
 interface ObjectWriter {
   readonly store: ObjectStore;
   readonly made: Set<string>;
@@ -103,8 +103,7 @@ function renderCommit({ parent, change, committer, atMs }: CommitRequest, tree: 
 }
 
 /**
- * `gpgsig` is the last header, and its continuation lines start with a space.
- *
+ * Adds the signature as the last header, `gpgsig`. Its continuation lines start with a space.
  * @see https://git-scm.com/docs/gitformat-signature
  */
 function addSignature(text: string, signature: string): string {
@@ -195,7 +194,7 @@ async function writeEntry(
   return { mode: TREE_MODE, name, oid: await writeFolder(writer, before, content) };
 }
 
-/** Keeps the executable bit. */
+/** The mode for a rewritten file. It keeps the executable bit. */
 function modeOf(existing: StoredEntry | undefined): string {
   return existing?.mode === EXECUTABLE_MODE ? EXECUTABLE_MODE : FILE_MODE;
 }
@@ -243,8 +242,7 @@ function bytesOf(name: string): string {
 const TRAILER = /^[A-Za-z0-9-]+: \S/;
 
 /**
- * A commit's message with more trailers at its end, joined to those that it has.
- *
+ * Appends trailers to a commit message, in the same paragraph as any existing trailers.
  * @see https://git-scm.com/docs/git-interpret-trailers
  */
 function withTrailers(message: string, trailers: readonly string[]): string {

@@ -1,6 +1,6 @@
 /** One entry of a Git tree object, as it is stored. */
 export interface StoredEntry {
-  /** Octal, as written: `100644`, `40000`, `120000`, `160000`. */
+  /** The mode in octal, as stored: `100644`, `40000`, `120000`, `160000`. */
   readonly mode: string;
   /** The name's bytes as latin1, so that a name in any encoding is kept. */
   readonly name: string;

@@ -17,16 +17,17 @@ export class DamagedStoreError extends Error {
 }
 
 /**
- * isomorphic-git never evicts packs from its cache, so the cache is dropped after serving this many
- * bytes.
+ * The pack cache is dropped after serving this many bytes, because isomorphic-git never evicts
+ * packs from it.
  */
 const SERVED_BYTES_MAX = 256 * 1024 * 1024;
 
 const NO_SUCH_FILE = Object.assign(new Error("no such file"), { code: "ENOENT" });
 
 /**
- * For each object, the library calls `readFile` without a path, stats the Git folder, tries a loose file and lists the
- * packs. Through the thread pool and with two new errors, that costs more than reading the object.
+ * A faster file system for object reads. For each object, isomorphic-git calls `readFile` without a
+ * path, stats the Git folder, tries a loose file and lists the packs. Done asynchronously and with
+ * two new errors, that costs more than the read itself.
  */
 const lookupFs = {
   promises: {
@@ -43,7 +44,10 @@ const lookupFs = {
 /** Reads the objects of one Git folder. */
 export class ObjectStore {
   readonly gitdir: string;
-  /** Reads in progress. After a push, every stack of the repository reads the same commit and root tree. */
+  /**
+   * Reads in progress, by object id. They are shared, because after a push every stack of the
+   * repository reads the same commit and root tree.
+   */
   readonly #reading = new Map<string, Promise<GitObject | undefined>>();
   #packs = new PackCache();
   #servedBytes = 0;
@@ -52,7 +56,7 @@ export class ObjectStore {
     this.gitdir = gitdir;
   }
 
-  /** To be passed to the library's other calls on the same folder. */
+  /** The `cache` option for other isomorphic-git calls on the same folder. */
   get cache(): object {
     return this.#packs.option;
   }
@@ -89,7 +93,7 @@ export class ObjectStore {
         oid,
         format: "content",
       });
-      // The type allows other formats than the one asked for.
+      // Narrows the result type, which also allows formats that were not requested.
       if (found.format !== "content") return undefined;
       this.#servedBytes += found.object.length;
       return { type: found.type, bytes: found.object };
@@ -99,7 +103,10 @@ export class ObjectStore {
     }
   }
 
-  /** @throws {DamagedStoreError} also when the object is missing or of another type. */
+  /**
+   * Reads an object that must exist.
+   * @throws {DamagedStoreError} if it is missing, corrupt or of another type.
+   */
   async read(oid: string, type: GitObject["type"]): Promise<Uint8Array> {
     const found = await this.find(oid);
     if (found?.type !== type) {
@@ -109,7 +116,10 @@ export class ObjectStore {
   }
 }
 
-/** isomorphic-git throws many kinds of values for a corrupt file, including plain strings. */
+/**
+ * Translates a failed read. isomorphic-git throws many kinds of values for a corrupt file,
+ * including plain strings.
+ */
 function readError(error: unknown, gitdir: string): Error {
   if (error instanceof Error && "syscall" in error && "code" in error) {
     const isDenied = error.code === "EACCES" || error.code === "EPERM";

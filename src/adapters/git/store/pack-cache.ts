@@ -11,7 +11,10 @@ interface Unpacked {
  * deltas. isomorphic-git reuses their bases only while it indexes a pack, and otherwise unpacks the whole chain for each file.
  */
 export class PackCache {
-  /** The `cache` option of the library's calls. It keeps the packs here, in a map under a private symbol. */
+  /**
+   * The `cache` option of isomorphic-git's calls. The library keeps the packs here, in a map under
+   * a private symbol.
+   */
   readonly option: Record<symbol, unknown> = {};
   readonly #unpacked = new LRUCache<string, Unpacked>({
     maxSize: BASE_BYTES_MAX,

@@ -15,7 +15,10 @@ export interface GitRef {
   readonly peeled?: string | undefined;
 }
 
-/** Takes a full ref name or a namespace ending in `/`. It may return other refs with the same prefix. */
+/**
+ * Lists the refs for a full ref name, or for a namespace ending in `/`. It may return other refs
+ * with the same prefix.
+ */
 type ListRefs = (prefix: string) => Promise<readonly GitRef[]>;
 
 /** The branch or tag that a source selects, if it exists. `commit` is not a ref and is left to the caller. */
@@ -36,7 +39,7 @@ export async function findRef(wanted: SourceRef, list: ListRefs): Promise<GitRef
   return branch ?? (wanted.mayBeTag === true ? await named(TAGS + wanted.branch) : undefined);
 }
 
-/** The error for a ref that `findRef` did not find. It lists some that exist. */
+/** The error for a ref that `findRef` did not find. Its message lists some existing refs. */
 export async function missingRef(
   where: string,
   wanted: SourceRef,

@@ -6,8 +6,8 @@ import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
 
 const ENTRIES_MAX = 500_000;
 /**
- * A tree can reference one subtree many times, so ten small objects could otherwise expand almost
- * without limit.
+ * The most folders in one listing. A tree can reference one subtree many times, so ten small
+ * objects could expand almost without limit.
  */
 const FOLDERS_MAX = 100_000;
 const DEPTH_MAX = 200;
@@ -23,7 +23,7 @@ interface FolderEntry {
 }
 
 interface Folder {
-  /** Ends in a slash, or is empty for the root. */
+  /** The folder's path with a trailing slash, or empty for the root. */
   readonly prefix: string;
   readonly oid: string;
   readonly depth: number;
@@ -38,7 +38,10 @@ export class TreeReader {
   });
   readonly #lists = new LRUCache<string, readonly TreeEntry[]>({ max: CACHED_LISTS_MAX });
 
-  /** The tree last read at each path. A new version shares its unchanged entries, which saves their checks and memory. */
+  /**
+   * The id of the tree last read at each path. The next version of that tree reuses its unchanged
+   * entries, which saves validation and memory.
+   */
   readonly #latest = new LRUCache<string, string>({
     maxSize: FOLDERS_MAX,
     sizeCalculation: () => 1,
@@ -48,7 +51,7 @@ export class TreeReader {
     this.#store = store;
   }
 
-  /** What is at `path` (`.` is the root), or `undefined`. Symlinks are not followed. */
+  /** The entry at `path` (`.` is the root), or `undefined`. Symlinks are not followed. */
   async find(root: string, path: string): Promise<FolderEntry | undefined> {
     let found: FolderEntry | undefined = { name: "", kind: "folder", oid: root };
     for (const name of path.split("/").filter((part) => part !== "" && part !== ".")) {

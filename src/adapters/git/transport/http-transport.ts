@@ -11,12 +11,12 @@ import { bodyFrom, bytesOf, type RequestLimits, type Transport } from "./transpo
 interface HttpAccess extends NetworkSettings {
   readonly url: string;
   readonly username: string | undefined;
-  /** Read before each request; `undefined` for anonymous access. */
+  /** Returns the token before each request. `undefined` for anonymous access. */
   readonly readToken: (() => Promise<string>) | undefined;
   /** The variable that should hold the token, for messages. */
   readonly tokenEnv: string | undefined;
   readonly checkRedirect?: (url: URL) => void;
-  /** PEM file, trusted beside the usual roots. */
+  /** A PEM file that is trusted in addition to Node's root certificates. */
   readonly caFile: string | undefined;
   readonly connectTimeoutMs: number;
   /** The longest wait for the headers, and between two chunks of the body. */
@@ -26,7 +26,7 @@ interface HttpAccess extends NetworkSettings {
 const ERROR_BYTES_MAX = 64 * 1024;
 const REDIRECTS_MAX = 3;
 const REDIRECT_STATUS = new Set([301, 302, 307, 308]);
-/** GitHub, GitLab and Gitea accept any non-empty user name with a token. */
+/** The user name to send with a token. GitHub, GitLab and Gitea accept any non-empty name. */
 const DEFAULT_USERNAME = "x-access-token";
 
 /**
@@ -160,7 +160,7 @@ export class HttpTransport implements Transport {
     return quoteServer(this.mask(body?.toString("utf8") ?? ""));
   }
 
-  /** A redirect of `/info/refs` reveals the repository's new URL. */
+  /** Records the repository's new URL after a redirect of `/info/refs`. */
   #rememberMove({ origin, pathname }: URL): void {
     const tail = "/info/refs";
     if (!pathname.endsWith(tail)) return;

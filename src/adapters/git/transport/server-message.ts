@@ -2,7 +2,7 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 import { parsePktLines, textOfPkt } from "./pkt-line.ts";
 
 const QUOTE_LENGTH_MAX = 500;
-/** Larger responses are packs, which are not worth copying to look for an error. */
+/** Only responses up to this size are searched for an error. Larger ones are packs. */
 const SCANNED_BYTES_MAX = 1024 * 1024;
 
 /** A server's text as one printable line. Mask it first: a credential that is cut in half is no longer recognized. */

@@ -6,7 +6,7 @@ import { findErrorPacket, quoteServer, serverError } from "./server-message.ts";
 import type { RequestLimits } from "./transport.ts";
 
 const STDERR_LENGTH_MAX = 16 * 1024;
-/** ssh exits with this code for its own errors, and otherwise with the code of the remote command. */
+/** The exit code for ssh's own errors. Otherwise ssh exits with the code of the remote command. */
 const SSH_FAILED = 255;
 const EXIT_TIMEOUT_MS = 2_000;
 
@@ -14,7 +14,7 @@ interface SshCommand {
   readonly program: string;
   readonly args: readonly string[];
   readonly cwd: string;
-  /** For messages. */
+  /** The repository's URL, for messages. */
   readonly url: string;
   readonly idleTimeoutMs: number;
 }
@@ -80,7 +80,8 @@ export class SshSession {
   }
 
   /**
-   * Sends a flush packet to signal that no request follows. Without it, the server logs an error.
+   * Ends the session with a flush packet. The server logs an error if the connection closes without
+   * one.
    */
   async end(): Promise<void> {
     if (this.#child.stdin.writable) this.#child.stdin.end(PKT_FLUSH);
@@ -147,7 +148,10 @@ export class SshSession {
   }
 }
 
-/** OpenSSH has one exit code for all failures, and its messages are not translated. */
+/**
+ * Classifies an ssh failure by its stderr. OpenSSH has one exit code for all failures, and its
+ * messages are never localized.
+ */
 function sshError(url: string, stderr: string): SourceError {
   if (/HOST IDENTIFICATION HAS CHANGED|REVOKED HOST KEY/.test(stderr)) {
     const fingerprint = /SHA256:[\w+/]+/.exec(stderr)?.[0];

@@ -12,9 +12,9 @@ import { bodyFrom, bytesOf, type RequestLimits, type Transport } from "./transpo
 interface SshAccess {
   readonly url: string;
   readonly address: SshAddress;
-  /** Without it, ssh uses the user's own keys and agent. */
+  /** The private key. If unset, ssh uses the user's own keys and agent. */
   readonly keyFile: string | undefined;
-  /** Without it, ssh uses the user's and the system's known hosts. */
+  /** The trusted host keys. If unset, ssh uses the user's and the system's known hosts. */
   readonly knownHostsFile: string | undefined;
   readonly workDir: string;
   readonly searchPath: string;
@@ -22,7 +22,10 @@ interface SshAccess {
   readonly idleTimeoutMs: number;
 }
 
-/** Options on the command line override ssh_config, so no configuration file can turn the host key check off. */
+/**
+ * The ssh options for every connection. They override ssh_config, so no configuration file can turn
+ * the host key check off.
+ */
 const OPTIONS = [
   "StrictHostKeyChecking=yes",
   "NoHostAuthenticationForLocalhost=no",
@@ -40,7 +43,10 @@ const OPTIONS = [
 ];
 const KEY_OPTIONS = ["IdentityFile=identity", "IdentitiesOnly=yes", "IdentityAgent=none"];
 const KNOWN_HOSTS_OPTIONS = ["UserKnownHostsFile=known_hosts", "GlobalKnownHostsFile=/dev/null"];
-/** Older servers advertise an empty repository with a lone flush packet, which isomorphic-git takes for version 2. */
+/**
+ * The advertisement of an empty repository. It replaces the lone flush packet of older servers,
+ * which isomorphic-git mistakes for protocol version 2.
+ */
 const NO_REFS = [renderPktLine(`${"0".repeat(40)} capabilities^{}\0\n`), PKT_FLUSH];
 
 /**
@@ -98,7 +104,10 @@ export class SshTransport implements Transport {
     };
   }
 
-  /** ssh ignores a key that others can read, as in a Secret volume, so it gets a private copy until it has logged in. */
+  /**
+   * Starts a session and returns its advertisement. ssh gets a private copy of the key until it has
+   * logged in, because it ignores a key that others can read, as in a Secret volume.
+   */
   async #connect(
     args: readonly string[],
     requestLimits: RequestLimits,
@@ -147,7 +156,10 @@ function sshArguments(
   return [...options.flatMap((option) => ["-o", option]), "--", host, command];
 }
 
-/** Names the mistakes that ssh would only report as "Permission denied". */
+/**
+ * Reads the private key. It rejects a public key or a passphrase, which ssh would only report as
+ * "Permission denied".
+ */
 async function readIdentity(path: string): Promise<string> {
   const text = await readKeyFile(path, "source.sshKeyFile", "unauthorized");
   const { kind } = parseSigningKey(text);

@@ -3,7 +3,7 @@ import { isSshUrl } from "../../../core/config/git/address.ts";
 
 export interface RequestLimits {
   readonly responseBytesMax: number;
-  /** The whole request, redirects included. */
+  /** The time limit for the whole request, including redirects. */
   readonly timeoutMs: number;
 }
 
@@ -17,7 +17,10 @@ export interface Transport {
   close(): Promise<void>;
 }
 
-/** isomorphic-git rejects SSH URLs. The SSH transport knows its own address and ignores this placeholder. */
+/**
+ * The URL to pass to isomorphic-git. It rejects SSH URLs, so they become a placeholder that the SSH
+ * transport ignores.
+ */
 export function libraryUrl(url: string): string {
   return isSshUrl(url) ? "https://ssh.invalid/repository" : url;
 }

@@ -1,6 +1,9 @@
 import type { Credentials } from "./credentials.ts";
 
-/** A token file may be rotated at any time. client-go reads it as often. */
+/**
+ * How long credentials without an expiry are cached, as in client-go. A token file may be rotated
+ * at any time.
+ */
 const TTL_MS = 60_000;
 
 /** A load that is in progress or finished. */

@@ -1,5 +1,5 @@
 import { join, resolve } from "node:path";
-// The package's entry point loads every generated API class, which takes most of a second.
+// A deep import, because the package's entry point takes most of a second to load.
 import {
   type Cluster,
   newClusters,
@@ -24,13 +24,13 @@ export type CredentialSource =
   | { readonly kind: "in-cluster" }
   | {
       readonly kind: "kubeconfig";
-      /** Merged as kubectl merges `$KUBECONFIG`: the first definition of a name wins. */
+      /** The files, merged as kubectl merges `$KUBECONFIG`: the first definition of a name wins. */
       readonly files: readonly string[];
-      /** The current context when left out. */
+      /** The context to use, or `undefined` for the current context. */
       readonly context: string | undefined;
     };
 
-/** Holds secrets, so it must never be logged. */
+/** How to reach and authenticate to the API server. It holds secrets, so never log it. */
 export interface Credentials {
   /** Origin and base path, without a trailing slash. */
   readonly server: string;
@@ -38,7 +38,10 @@ export interface Credentials {
   readonly context?: string | undefined;
   /** The default namespace of the context or pod. */
   readonly namespace?: string | undefined;
-  /** Set for credentials from an exec plugin, which are kept until they expire or are rejected. */
+  /**
+   * The expiry of credentials from an exec plugin. They are cached until then, or until they are
+   * rejected.
+   */
   readonly expiresAtMs?: number | undefined;
   readonly tls: TlsMaterial;
   /** Authorization and impersonation. */
@@ -105,7 +108,10 @@ export async function loadCredentials(
   };
 }
 
-/** As in client-go, the server's scheme selects the variable, and loopback is never proxied. */
+/**
+ * The proxy for a server. As in client-go, the server's scheme selects the variable, and loopback
+ * is never proxied.
+ */
 function proxyFromEnvironment(server: URL, env: Readonly<NodeJS.ProcessEnv>): string | undefined {
   const [proxy, noProxy = ""] = [
     server.protocol === "https:" ? "HTTPS_PROXY" : "HTTP_PROXY",
@@ -151,7 +157,10 @@ async function runPlugin(
   }
 }
 
-/** The older `auth-provider` entries, such as OIDC, are the only case that needs the whole library. */
+/**
+ * Gets a token from a legacy `auth-provider` entry, such as OIDC. Only this needs the whole client
+ * library.
+ */
 async function runAuthProvider(
   { name, server }: Cluster,
   [user]: readonly User[],
@@ -188,7 +197,7 @@ async function readPem(
   return readCredentialFile(field, resolve(folder, path), "correct the path in the kubeconfig");
 }
 
-/** A token file may end in a newline, which a header must not contain. */
+/** The bearer token header. The token is trimmed, because a token file may end in a newline. */
 function bearer(token: string | undefined): Credentials["headers"] {
   return token === undefined ? {} : { authorization: `Bearer ${token.trim()}` };
 }
@@ -253,8 +262,8 @@ function standardFiles({ environment, home }: KubeconfigLocations): readonly str
 }
 
 /**
- * Keeps a process on the context and API server that a kubeconfig first led to. The file is read again to renew
- * credentials, and `kubectl config use-context` may have rewritten it by then.
+ * Pins the process to the context and API server that a kubeconfig first selected. The file is read
+ * again to renew credentials, and `kubectl config use-context` may have rewritten it by then.
  */
 export class ClusterPins {
   readonly #pins = new Map<string, Pick<Credentials, "context" | "server">>();

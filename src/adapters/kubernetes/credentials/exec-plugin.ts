@@ -34,7 +34,7 @@ export interface IssuedCredential {
 }
 
 const TIMEOUT_MS = 60_000;
-/** Leaves the user time to log in. */
+/** The time limit for an interactive plugin, long enough for the user to log in. */
 const INTERACTIVE_TIMEOUT_MS = 300_000;
 const OUTPUT_BYTES_MAX = 1024 * 1024;
 

@@ -14,7 +14,7 @@ import {
   parseResourceList,
 } from "./documents.ts";
 
-/** Without `version`, it means the server's preferred version. */
+/** A kind to look up. Without `version`, the server's preferred version is used. */
 export interface KindQuery {
   readonly group: string;
   readonly kind: string;
@@ -30,7 +30,7 @@ const MISSES_MAX = 1_000;
 
 interface DiscoveryResult {
   readonly index: KindIndex;
-  /** Sorted, as `apps/v1` and `apps/v1/Deployment`. */
+  /** The served versions and kinds, sorted: `apps/v1`, `apps/v1/Deployment`. */
   readonly apiVersions: readonly string[];
   /** The discovery error of each group that failed. */
   readonly failures: ReadonlyMap<string, ClusterError>;
@@ -38,7 +38,7 @@ interface DiscoveryResult {
   readonly silent: readonly string[];
 }
 
-/** All known kinds. `silent` lists the groups whose discovery is incomplete. */
+/** All discovered kinds, and the groups whose discovery is incomplete. */
 export interface AllKinds {
   readonly kinds: readonly DiscoveredKind[];
   readonly silent: readonly string[];
@@ -57,6 +57,7 @@ export class Discovery {
   }
 
   /**
+   * Looks up a kind, or returns `undefined` if it is not served.
    * @throws {ClusterError} if discovery fails, entirely or for the kind's group. A failure does not
    * prove that the kind is missing.
    */
@@ -111,7 +112,7 @@ export class Discovery {
     return true;
   }
 
-  /** Concurrent misses share one reload. */
+  /** Reloads discovery. Concurrent callers share one reload. */
   async #reloadOnce(): Promise<DiscoveryResult> {
     this.#reload ??= this.#load().finally(() => {
       this.#reload = undefined;
@@ -159,8 +160,8 @@ export class Discovery {
   }
 
   /**
-   * Records a failure instead of throwing, so that one unavailable APIService neither hides other
-   * groups nor looks empty.
+   * Reads the kinds of one group and version. A failure is recorded instead of thrown, so that one
+   * unavailable APIService neither hides other groups nor looks empty.
    */
   async #readGroupVersion(
     groupVersion: { group: string; version: string },

@@ -22,7 +22,9 @@ export interface DiscoveredKind {
   readonly mayHoldMembers: boolean;
 }
 
-/** By kind key (`Deployment.apps`); the versions of a kind in the server's order of preference. */
+/**
+ * The versions of each kind in the server's order of preference, by kind key (`Deployment.apps`).
+ */
 export type KindIndex = ReadonlyMap<string, readonly DiscoveredKind[]>;
 
 export function indexKinds(kinds: readonly DiscoveredKind[]): KindIndex {
@@ -109,7 +111,7 @@ export function parseGroupList(
   });
 }
 
-/** A resource that lists no verbs is assumed to support them. */
+/** Whether a resource supports list and patch. A resource that lists no verbs is assumed to. */
 function mayHoldMembers(resource: Json): boolean {
   const verbs = listAt(resource, "verbs");
   return verbs.length === 0 || (verbs.includes("list") && verbs.includes("patch"));

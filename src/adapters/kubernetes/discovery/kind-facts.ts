@@ -37,9 +37,8 @@ export class KindFactsReader {
   }
 
   /**
-   * A forbidden CRD is treated as declaring nothing.
-   *
-   * @throws {ClusterError} for any other failure to read it.
+   * Reads a kind's facts. A forbidden CRD is treated as declaring nothing.
+   * @throws {ClusterError} for any other failure to read the CRD.
    */
   async read(kind: DiscoveredKind): Promise<KindFacts> {
     const key = keyOf(kind);
@@ -51,7 +50,7 @@ export class KindFactsReader {
     return pending;
   }
 
-  /** Call it after a CRD has changed. */
+  /** Drops the cache, after a CRD has changed. */
   invalidate(): void {
     this.#facts.clear();
     this.#forbidden.clear();

@@ -4,11 +4,11 @@ import type { ApiResponse } from "./client.ts";
 
 /** What the failed request was about. */
 export interface ErrorSubject {
-  /** Starts the message: `Deployment.apps/shop/web`, `Pods in shop`. */
+  /** The subject that starts the message: `Deployment.apps/shop/web`, `Pods in shop`. */
   readonly what: string;
   /**
-   * The response may echo the request, so for a Secret only field paths and the error code are
-   * kept.
+   * Whether the object is a Secret. Then only field paths and the error code are kept, because the
+   * response may echo the request.
    */
   readonly isSecret: boolean;
 }
@@ -127,8 +127,8 @@ function codeOfInvalid(body: JsonObject, message: string): ClusterErrorCode {
 }
 
 /**
- * Checks only the last part of "Invalid value: <value>: <why>", because the value may contain any
- * text.
+ * Whether a cause reports an immutable field. It checks only the last part of "Invalid value:
+ * <value>: <why>", because the value may contain any text.
  */
 function isImmutableMessage(message: string): boolean {
   return IMMUTABLE.test(firstLine(message).split(": ").at(-1) ?? "");
@@ -177,7 +177,10 @@ function joinCauses(causes: readonly Cause[]): string {
   return rest === 0 ? shown.join("; ") : `${shown.join("; ")}; and ${rest} more`;
 }
 
-/** Names the fields and the webhook, but no text that could come from the Secret's values. */
+/**
+ * Describes an error by its fields and webhook, without any text that could come from the Secret's
+ * values.
+ */
 function withoutValues(body: JsonObject, code: ClusterErrorCode): string {
   const message = messageOf(body);
   const webhook = /webhook "([a-z0-9.-]+)"/.exec(message)?.[1];

@@ -48,9 +48,15 @@ interface DerivedOptions {
   readonly delaysWrites?: boolean;
 }
 
-/** Ten retries, as in client-go. A busy server asks for waits of up to 32 s. */
+/**
+ * The retry limits for reads: ten retries, as in client-go. A busy server asks for waits of up to
+ * 32 s.
+ */
 const READ_RETRIES = { triesMax: 11, waitMsMax: 60_000, totalMsMax: 60_000 };
-/** A write that waited longer could outlive the Lease or the gate that allowed it, so its caller must plan it again. */
+/**
+ * The retry limits for writes. A longer wait could outlast the Lease or the gate that allowed the
+ * write, so the caller must plan it again.
+ */
 const WRITE_RETRIES = { triesMax: 3, waitMsMax: 1_000, totalMsMax: 2_000 };
 const DEFAULT_WAIT_MS = 1_000;
 export const RETRY_AFTER_MS_MAX = 600_000;
@@ -85,16 +91,19 @@ export class ApiClient {
     return new ApiClient(this.#options, { session: this.#session, slots: this.#slots, user });
   }
 
-  /** Lease requests never queue behind a sync. Their writes are conditional, so they may wait as long as reads. */
+  /**
+   * A client for Lease requests, which never queue behind a sync. Its writes are conditional, so
+   * they are retried as long as reads.
+   */
   forLeases(): ApiClient {
     return new ApiClient(this.#options, { session: this.#session, delaysWrites: true });
   }
 
   /**
-   * Retries when the server is busy, once with fresh credentials after a 401, and once when a read hit a connection
-   * that the server had just closed.
-   *
-   * @throws {ClusterError} `unreachable`, `too-large` (the response), `unauthorized` (no credentials).
+   * Sends a request. It retries when the server is busy, once with fresh credentials after a 401,
+   * and once when a read hit a connection that the server had just closed.
+   * @throws {ClusterError} `unreachable`, `too-large` (the response), `unauthorized` (no
+   * credentials).
    */
   async send(request: ApiRequest): Promise<ApiResponse> {
     const limits = isRead(request) || this.#delaysWrites ? READ_RETRIES : WRITE_RETRIES;
@@ -145,7 +154,7 @@ export class ApiClient {
     return { ...this.#session.counts };
   }
 
-  /** Closes the derived clients too. */
+  /** Closes this client and those derived from it. */
   async close(): Promise<void> {
     this.#session.closed.abort();
     this.#options.credentials.close();
@@ -224,7 +233,10 @@ export function isClosedConnection(error: unknown): boolean {
 }
 
 const SLOW_MS = 1_000;
-/** Bounds the connections to a server that never responds. */
+/**
+ * The most slow requests that give up their slot. It bounds the connections to a server that never
+ * responds.
+ */
 const SLOW_REQUESTS_MAX = 128;
 
 /** Limits concurrent requests. A slow request gives up its slot, so that hanging requests do not block the others. */

@@ -19,9 +19,12 @@ export type ApiStream =
 
 export interface SendOptions {
   readonly signal?: AbortSignal | undefined;
-  /** For each attempt. */
+  /** The time limit for each attempt. */
   readonly timeoutMs?: number | undefined;
-  /** Checked just before the request is written to the socket. */
+  /**
+   * Called just before the request is written to the socket. If it returns false, the request fails
+   * with `conflict`.
+   */
   readonly mayWrite?: (() => boolean) | undefined;
 }
 
@@ -33,10 +36,10 @@ export interface HttpRequest {
 }
 
 const CONNECT_TIMEOUT_MS = 10_000;
-/** The server itself gives up after 60 s; a webhook may take 30 s of them. */
+/** The default time limit. The API server's own is 60 s, of which a webhook may take 30 s. */
 const REQUEST_TIMEOUT_MS = 65_000;
 const KEEP_ALIVE_MS = 60_000;
-/** One page of a list holds at most 500 objects; this is far above any page seen. */
+/** The size limit of a response. It is far above any list page of 500 objects seen so far. */
 const RESPONSE_BYTES_MAX = 256 * 1024 * 1024;
 
 /** Keep-alive connections to one server with one set of certificates. Each request in flight has its own connection. */
@@ -71,7 +74,10 @@ export class Transport {
     }
   }
 
-  /** Tokens are sent with each request, so only the server, certificates and proxy must match. */
+  /**
+   * Whether this transport can be used with the credentials. Tokens are sent with each request, so
+   * only the server, certificates and proxy must match.
+   */
   serves(credentials: Credentials): boolean {
     if (credentials === this.#credentials) return true;
     if (connectionKey(credentials) !== connectionKey(this.#credentials)) return false;
@@ -79,7 +85,10 @@ export class Transport {
     return true;
   }
 
-  /** Uses undici's handler interface, which avoids a stream and an AbortSignal for every request. */
+  /**
+   * Sends one request. It uses undici's handler interface, which avoids a stream and an AbortSignal
+   * for every request.
+   */
   async send(request: HttpRequest, options: SendOptions): Promise<ApiResponse> {
     const { signal, mayWrite, timeoutMs = REQUEST_TIMEOUT_MS } = options;
     signal?.throwIfAborted();
@@ -176,7 +185,10 @@ export class Transport {
     }
   }
 
-  /** Lets requests in flight finish. Watches are cut, and resume on the next transport. */
+  /**
+   * Closes the transport once its requests have finished. Watches are aborted, and resume on the
+   * next transport.
+   */
   async retire(): Promise<void> {
     await Promise.all([this.#requests.close(), this.#watches.destroy()]);
   }
@@ -205,13 +217,13 @@ async function* readChunks(body: AsyncIterable<unknown>, server: string): AsyncI
   }
 }
 
-/** Proxies and the server's own mux respond in plain text. */
+/** Parses a JSON body. Plain text, as from a proxy or the server's own mux, becomes `message`. */
 function parseBody(text: string): JsonObject {
   const value = parseJson(text);
   return isJsonObject(value) ? value : { message: text.trim() };
 }
 
-/** The API server sends seconds, never a date. */
+/** Converts `Retry-After` to milliseconds. The API server sends seconds, never a date. */
 function parseRetryAfter(header: string | string[] | undefined): number | undefined {
   const seconds = typeof header === "string" && /^\d{1,6}$/.test(header) ? Number(header) : -1;
   return seconds < 0 ? undefined : seconds * 1_000;

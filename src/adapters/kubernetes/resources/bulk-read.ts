@@ -7,13 +7,13 @@ import type { Observation } from "../../../core/model/object/observation.ts";
 export interface BulkReader {
   readonly concurrency: number;
   readonly read: (ref: ObjectRef) => Promise<Observation>;
-  /** The names of all objects of that kind in that namespace. */
+  /** Lists the names of all objects with the kind and namespace of `sample`. */
   readonly listNames: (sample: ObjectRef) => Promise<ReadonlySet<string>>;
 }
 
 /**
- * With this many reads of one kind and namespace, a list of names first saves the reads of missing
- * objects.
+ * From this many reads of one kind and namespace, the names are listed first, which saves the reads
+ * of missing objects.
  */
 const LIST_THRESHOLD = 20;
 
@@ -44,7 +44,10 @@ export async function readMany(
   return new Map(groups.flat());
 }
 
-/** `undefined` if the group is small or the list fails. Single reads then decide. */
+/**
+ * The names of the existing objects. `undefined` if the group is small or the list fails; each
+ * object is then read by itself.
+ */
 async function findNames(
   group: readonly ObjectRef[],
   reader: BulkReader,

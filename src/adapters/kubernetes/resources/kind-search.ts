@@ -18,14 +18,15 @@ interface SearchScope {
   readonly known: AllKinds;
   /** Restricts the search to one API group. */
   readonly group?: string | undefined;
-  /** Where to look for a kind that may not be listed cluster-wide. */
+  /** The namespaces to search if a cluster-wide list of a kind is forbidden. */
   readonly namespaces?: readonly string[] | undefined;
   readonly concurrency: number;
 }
 
 /**
- * Searches for many stacks at once, as on a first start. While one search runs, later ones wait, and then share one search for the
- * label with any value. That rules out most kinds for all of them.
+ * Finds the kinds that have objects with a label, for many stacks at once, as on a first start.
+ * Searches that arrive while one is running wait, and then share one search for the label with any
+ * value. That rules out most kinds for all of them.
  */
 export class KindSearch {
   #running: Promise<unknown> | undefined;
@@ -124,7 +125,7 @@ async function probeKind(
 ): Promise<ProbeResult> {
   const path = `${resourcePath(kind, { namespace })}?${query}`;
   const request = { method: "GET", path, accept: METADATA_ONLY } as const;
-  // A failure makes the caller repeat the lists of all kinds, so this one is repeated first.
+  // Retry this list here, because a failure makes the caller repeat the lists of all kinds.
   const response = await client.send(request).catch(async (error: unknown) => {
     if (!isClosedConnection(error)) throw error;
     return client.send(request);

@@ -11,7 +11,7 @@ export interface ListRequest {
   readonly what: string;
   readonly accept?: string;
   readonly signal?: AbortSignal;
-  /** For each page. */
+  /** The time limit for each page. */
   readonly timeoutMs?: number;
   /** Reduces each item to what should be kept in memory. */
   readonly keep: (item: JsonObject) => JsonObject;
@@ -24,7 +24,10 @@ export interface ListResult {
 }
 
 const PAGE_SIZE = 500;
-/** A stack has at most 100,000 objects, but a cluster may have more of one kind. */
+/**
+ * The most pages of one list. A stack has at most 100,000 objects, but a cluster may have more of
+ * one kind.
+ */
 const PAGES_MAX = 2_000;
 /** The most attempts at one list. A list starts again when its continue token expires. */
 const ATTEMPTS_MAX = 3;

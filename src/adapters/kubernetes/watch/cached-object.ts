@@ -24,7 +24,7 @@ export function trimForCache(item: JsonObject, selection: Selection): JsonObject
   return { apiVersion, kind, ...item };
 }
 
-/** Every leaf of managedFields is an empty object. */
+/** One shared empty object. Every leaf of managedFields is empty. */
 const EMPTY = Object.freeze({});
 
 /**
@@ -98,7 +98,10 @@ export function trimPod(pod: JsonObject): JsonObject {
   };
 }
 
-/** A version rule's `podField` may read a variable such as `PGVERSION`. */
+/**
+ * Keeps a container's name, image and version variables. A version rule's `podField` may read a
+ * variable such as `PGVERSION`.
+ */
 function trimContainer(container: Json): JsonObject {
   const env = listAt(container, "env").filter((each) =>
     /version/i.test(textAt(each, "name") ?? ""),

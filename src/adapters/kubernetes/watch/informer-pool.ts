@@ -30,7 +30,10 @@ interface Group {
 
 interface SharedSelection {
   readonly wide: Selection;
-  /** A wide watch also carries unneeded events, so it pays off only above this many selections. */
+  /**
+   * Up to this many selections use separate watches. A wide watch also carries unneeded events, so
+   * it pays off only for more.
+   */
   readonly separateMax: number;
   readonly matches: (object: JsonObject) => boolean;
 }

@@ -38,7 +38,7 @@ const SYNCED = { kind: "synced", reason: "", code: undefined } as const;
 interface InformerOptions {
   readonly client: ApiClient;
   readonly selection: Selection;
-  /** From discovery; `undefined` while the kind is not served. */
+  /** Looks the kind up in discovery. Returns `undefined` while it is not served. */
   readonly findKind: () => Promise<DiscoveredKind | undefined>;
   readonly onChange: WatchHandler;
   readonly log: LogPort;
@@ -60,7 +60,7 @@ export class Informer implements ResourceWatch {
   #state: WatchState;
   #resourceVersion = "";
   #stream: WatchStream | undefined;
-  /** Aborts the present list, watch or back-off. */
+  /** Aborts the current list, watch or backoff. */
   #attempt = new AbortController();
   #reconnecting: NodeJS.Timeout | undefined;
   #lastStored: JsonObject | undefined;
@@ -167,7 +167,8 @@ export class Informer implements ResourceWatch {
     this.#edits.forgetAll();
     this.#resourceVersion = resourceVersion;
     this.#startReconnectTimer();
-    // After a failure, only an open watch restores trust: the list may work while the watch is forbidden.
+    // After a failure, only an open watch makes the cache synced again: the list may work while the
+    // watch is forbidden.
     this.#updateState(this.#state.kind === "unreadable" ? {} : SYNCED);
     return resourceVersion;
   }
@@ -268,7 +269,7 @@ export class Informer implements ResourceWatch {
   }
 }
 
-/** A handler that throws must not end the watch, or keep other handlers from running. */
+/** Calls a handler and logs any exception, so that the watch and the other handlers continue. */
 export function notify(handler: WatchHandler, key: ObjectKey | undefined, log: LogPort): void {
   try {
     handler(key);
@@ -314,13 +315,16 @@ class EditHistory {
     this.#editsByKey.delete(key);
   }
 
-  /** Called after a list, because events may have been missed. */
+  /** Clears the history. It is called after a list, because events may have been missed. */
   forgetAll(): void {
     this.#editsByKey.clear();
   }
 }
 
-/** Cached versions share their equal parts, so a status update is recognized without a deep comparison. */
+/**
+ * Whether two versions are equal apart from `status` and metadata other than labels and
+ * annotations. Cached versions share their equal parts, so no deep comparison is needed.
+ */
 function hasSameContent(before: JsonObject, after: JsonObject): boolean {
   return (
     ["labels", "annotations"].every(

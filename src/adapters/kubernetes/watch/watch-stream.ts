@@ -16,7 +16,7 @@ import type { ApiResponse } from "../http/transport.ts";
 import { describeSelection, resourcePath, selectionQuery } from "../resources/paths.ts";
 
 export const WATCH_TIMES = {
-  /** How long a watch lasts, less up to a tenth of jitter. */
+  /** How long a watch request lasts. Jitter shortens it by up to a tenth. */
   watchSeconds: 290,
   /** Bookmarks come every minute, so a watch that is silent for this long is dead. */
   idleMs: 75_000,
@@ -24,7 +24,10 @@ export const WATCH_TIMES = {
   shortWatchMs: 1_000,
   backOffMs: 200,
   backOffMsMax: 30_000,
-  /** A CRD may be installed at any moment, so a missing kind is retried sooner. */
+  /**
+   * The longest backoff for a kind that is not served. It is short, because the CRD may be
+   * installed at any moment.
+   */
   notServedMsMax: 5_000,
 };
 
@@ -73,8 +76,9 @@ export class WatchStream {
   }
 
   /**
-   * False after a 410, an outage or a long silence. A rebuilt or restored cluster accepts a watch from a resource
-   * version that it has not reached, and then sends nothing.
+   * Whether a new watch request may continue from the last resource version. False after a 410, an
+   * outage or a long time without data: a rebuilt or restored cluster accepts a version that it has
+   * not reached, and then sends nothing.
    */
   get canResume(): boolean {
     // undici's idle timer is coarse, and may fire slightly early.
@@ -145,7 +149,9 @@ function responseOf(status: JsonObject): ApiResponse {
   return { status: numberAt(status, "code") ?? 500, body: status, retryAfterMs };
 }
 
-/** A watch event holds one object. etcd limits it to 1.5 MiB, but its JSON can be larger. */
+/**
+ * The size limit of one watch event. etcd limits its object to 1.5 MiB, but the JSON can be larger.
+ */
 const LINE_BYTES_MAX = 16 * 1024 * 1024;
 const NEWLINE = 0x0a;
 

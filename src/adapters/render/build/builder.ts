@@ -13,17 +13,20 @@ import { rejectRenderedPointers } from "./lfs.ts";
 
 const BUILDS_AT_ONCE = 2;
 const MESSAGE_LENGTH_MAX = 2_000;
-/** Port 0 accepts no connection. Remote inputs are downloaded beforehand, so a program has no use for the network. */
+/**
+ * A proxy that blocks a program's HTTP requests: port 0 accepts no connection. Remote inputs are
+ * downloaded beforehand.
+ */
 const DEAD_PROXY = "http://127.0.0.1:0";
 
 interface Build {
   /** The file that the output and errors point to. */
   readonly where: string;
   readonly program: string;
-  /** Paths are relative to the scratch folder. */
+  /** The program's arguments. Paths are relative to the scratch folder. */
   readonly args: readonly string[];
   readonly inputs: BuildInputs;
-  /** Templates can generate values, so the build runs twice. */
+  /** Whether the build renders Helm templates. It then runs twice, to detect generated values. */
   readonly hasTemplates: boolean;
   /** The file and line that an error message of the program names. */
   readonly locate?: (message: string) => string | undefined;
@@ -68,8 +71,9 @@ export class Builder {
   }
 
   /**
-   * A program may quote a decrypted value in a form that no mask finds: cut short, escaped or encoded. So its message is
-   * shown only if the encrypted inputs produce the same one.
+   * The error for a failed build. With decrypted inputs, the program's message is shown only if the
+   * encrypted inputs produce the same one, because it may quote a secret in a form that masking
+   * misses: truncated, escaped or encoded.
    */
   async #failure(
     build: Build,
@@ -107,7 +111,10 @@ export class Builder {
     });
   }
 
-  /** The second run sees another time, so that timestamps show up as generated values. */
+  /**
+   * Runs the build a second time. If a template reads the clock, it gets a different time, so that
+   * timestamps are detected as generated values.
+   */
   async #runAgain(build: Build, folder: string, files: Files, first: Promise<Exit>): Promise<Exit> {
     const use = findClockUse(files);
     if (use === "none") return this.#run(build, folder, "UTC");
@@ -143,7 +150,10 @@ export class Builder {
   }
 }
 
-/** One line that is the same for the same mistake: no warnings, temporary paths, times or process ids. */
+/**
+ * Reduces stderr to one line that is stable across runs: no warnings, temporary paths, times or
+ * process ids.
+ */
 function cleanErrors(errors: string, folder: string): string {
   return errors
     .slice(Math.max(0, errors.search(/^error: /im)))

@@ -14,13 +14,19 @@ import type { TreeFile } from "./tree.ts";
 const FILES_MAX = 50_000;
 const MIB_MAX = 256;
 const READS_AT_ONCE = 16;
-/** Synchronous writes of small files are several times faster; timers get a turn after this many. */
+/**
+ * The files to write before yielding to the event loop. Writes are synchronous, which is several
+ * times faster for small files.
+ */
 const WRITES_PER_TURN = 200;
 
 /** The folder of a build that holds the files of the stack's repository. */
 export const REPOSITORY = "repository";
 
-/** Decryption applies only to SOPS files. `unpack` turns a chart archive into a folder. */
+/**
+ * How a file is prepared for a build. Decryption applies only to SOPS files. `unpack` turns a chart
+ * archive into a folder.
+ */
 export type InputHandling = "copy" | "decrypt" | "decrypt-template" | "unpack";
 
 export type Files = ReadonlyMap<string, Buffer>;
@@ -150,7 +156,10 @@ export class BuildInputs {
   }
 }
 
-/** Makes Go templates print decrypted lines as they are. Lines that were never encrypted keep their actions. */
+/**
+ * Escapes `{{` in decrypted lines, so that Go templates print them unchanged. Lines that were never
+ * encrypted keep their actions.
+ */
 function escapeTemplate(encrypted: Buffer, plain: Buffer): Buffer {
   const clearLines = new Set(
     String(encrypted)

@@ -9,17 +9,17 @@ const LINKS_MAX = 40;
 export interface TreeFile {
   /** Names the file in messages. */
   readonly path: string;
-  /** Changes whenever the content does. */
+  /** An id that changes whenever the content does. */
   readonly id: string;
   readonly read: () => Promise<Buffer>;
 }
 
 export interface Resolved {
-  /** Free of symlinks. */
+  /** The path with all symlinks resolved. */
   readonly path: string;
-  /** `undefined` for a folder. */
+  /** The file, or `undefined` for a folder. */
   readonly file: TreeFile | undefined;
-  /** The symlinks on the way, each with the path that it finally leads to. */
+  /** The symlinks that the path goes through, each with its final target. */
   readonly links: ReadonlyMap<string, string>;
 }
 
@@ -39,7 +39,7 @@ export class Tree {
   readonly #entries: ReadonlyMap<string, TreeEntry>;
   readonly #folders = new Map<string, Set<string>>();
 
-  /** All renders of a checkout share one index. */
+  /** The tree for these entries. It is cached, so all renders of a checkout share one index. */
   static of(entries: readonly TreeEntry[], blobs: Blobs): Tree {
     const tree = Tree.#indexed.get(entries) ?? new Tree(entries, blobs);
     Tree.#indexed.set(entries, tree);

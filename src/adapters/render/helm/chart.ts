@@ -8,7 +8,7 @@ import type { BuildInputs, InputHandling } from "../build/inputs.ts";
 import type { Tree } from "../build/tree.ts";
 import type { Downloads } from "../remote/downloads.ts";
 
-/** Safe as a file name and as an argument. */
+/** A chart name that is safe as a file name and as an argument. */
 export const CHART_NAME = /^\w[\w.+-]{0,200}$/;
 
 interface Collector {
@@ -73,7 +73,10 @@ export async function addChart(collector: Collector, location: ChartLocation): P
   return chart.value;
 }
 
-/** Helm's ranges are those of npm, except that a comma may join two conditions. */
+/**
+ * Whether a version is in a Helm range. The syntax is npm's, except that a comma may join two
+ * conditions.
+ */
 export function satisfies(version: string, range: string): boolean {
   const known = semver.validRange(range.replaceAll(",", " "), { loose: true });
   return (
@@ -134,7 +137,10 @@ async function addFolder(
   }
 }
 
-/** A chart often holds the encrypted values of other environments, whose keys we lack, so not every file is decrypted. */
+/**
+ * Decrypts only a chart's templates and its values.yaml. A chart often also holds the encrypted
+ * values of other environments, whose keys we lack.
+ */
 function handlingOf(
   name: string,
   { folder, isTemplates }: ChartLocation,
@@ -144,7 +150,10 @@ function handlingOf(
   return name === "values.yaml" && tree.namesIn(folder).includes("Chart.yaml") ? "decrypt" : "copy";
 }
 
-/** Ignored files are not inputs. Helm treats `!` differently from Git, so a file that uses it is left to Helm. */
+/**
+ * Returns a predicate for the files that `.helmignore` excludes. If it uses `!`, which Helm treats
+ * differently from Git, nothing is excluded here and Helm applies the rules itself.
+ */
 async function readHelmIgnore(
   tree: Tree,
   location: ChartLocation,

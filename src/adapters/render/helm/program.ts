@@ -7,7 +7,10 @@ export const HELM: Program = { names: ["helm"], installUrl: "https://helm.sh/doc
 /** The Kubernetes minor version that charts are rendered for when there is no cluster. */
 const ASSUMED_MINOR = 34;
 
-/** Without a cluster, assumes the version nearest to ours that the chart's `kubeVersion` allows. */
+/**
+ * The capabilities to use without a cluster: the version nearest to `ASSUMED_MINOR` that the
+ * chart's `kubeVersion` allows.
+ */
 export function assumeCapabilities(constraint = ""): Capabilities {
   const allowed = Array.from({ length: 100 }, (_, minor) => minor)
     .toSorted((a, b) => Math.abs(a - ASSUMED_MINOR) - Math.abs(b - ASSUMED_MINOR))

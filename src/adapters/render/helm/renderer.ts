@@ -56,7 +56,10 @@ async function prepare(
     ...apiVersions.map((each) => `--api-versions=${each}`),
     ...values.map((each) => `--values=${each}`),
   ];
-  /** Helm starts a template's name with the chart's name, not with its folder. */
+  /**
+   * The repository path of a template. Helm's name for it starts with the chart's name, not with
+   * its folder.
+   */
   function pathOf(template: string): string {
     const inChart = template.slice(template.indexOf("/") + 1);
     return inputs.originOf(posix.join(target, inChart)) ?? posix.join(folder, inChart);
@@ -94,7 +97,10 @@ async function prepare(
   };
 }
 
-/** Returns the files' paths in the build. They get plain names, because Helm splits `--values` at commas. */
+/**
+ * Adds the values files to the inputs, and returns their paths in the build. They are numbered,
+ * because Helm splits `--values` at commas.
+ */
 async function addValues(
   tree: Tree,
   inputs: BuildInputs,

@@ -53,7 +53,10 @@ export class Collector {
   readonly #visited = new Set<string>();
   #hasCharts = false;
   #hasRemotes = false;
-  /** A kustomization that changes plugin configurations, so that we cannot know their final fields. */
+  /**
+   * The path of a file that changes plugin configurations during the build, so that their final
+   * fields cannot be checked.
+   */
   #pluginOverlay: string | undefined;
 
   constructor(inputs: BuildInputs, remotes: Remotes) {
@@ -95,7 +98,10 @@ export class Collector {
     this.#inputs.addText(targetOf(folder, name), text);
   }
 
-  /** Returns the text that kustomize should see. */
+  /**
+   * Adds what a kustomization references, and returns its text with remote entries replaced by
+   * local copies.
+   */
   async #addKustomization(
     folder: Folder,
     file: TreeFile,
@@ -146,7 +152,10 @@ export class Collector {
     await this.#addPlugins(pluginOwner, path, decodeText(bytes).text);
   }
 
-  /** Returns the path of the local copy, relative to the kustomization. */
+  /**
+   * Adds a remote file or base, and returns the path of its local copy, relative to the
+   * kustomization.
+   */
   async #addRemote(
     from: Referrer,
     entry: string,
@@ -196,7 +205,7 @@ export class Collector {
       const what = `invalid chart or release name ${JSON.stringify(invalid)}`;
       throw new RenderError({ where, what, expected: "a name that starts with a letter or digit" });
     }
-    // Helm would load plugins from there.
+    // Helm would load plugins from `configHome`.
     rejectField(from, globals, "configHome");
     const home = singleString(from, globals, "chartHome") || "charts";
     const path = posix.join(
@@ -220,7 +229,10 @@ export class Collector {
     await this.#addFiles(from, stringsAt(chart, "valuesFile", "additionalValuesFiles"));
   }
 
-  /** kustomize reports a missing file itself; it may also be part of a downloaded chart. */
+  /**
+   * Adds the files that exist. A missing file may be part of a downloaded chart, and otherwise
+   * kustomize reports it.
+   */
   async #addFiles({ folder, locate }: Referrer, entries: readonly string[]): Promise<void> {
     for (const entry of entries) {
       const where = locate(entry);

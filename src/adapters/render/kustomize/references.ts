@@ -45,7 +45,7 @@ export function pluginFiles(plugin: Json): readonly string[] {
   ].filter((entry) => !isInline(entry));
 }
 
-/** Some fields take either a file name or YAML. */
+/** Whether an entry is inline YAML. Some fields take either that or a file name. */
 export function isInline(entry: string): boolean {
   return entry.includes("\n") || entry.startsWith("{");
 }
@@ -68,7 +68,10 @@ interface RemoteBase {
 
 const REMOTE = /^\s*(?:git::)?(?:https?:|[a-z+]+:\/\/|github\.com[/:]|\w[\w.-]*@[\w.-]+:)/i;
 
-/** Where the repository ends and the folder starts, in the order that kustomize tries. */
+/**
+ * Patterns that split a URL's path into repository and folder, in the order that kustomize tries
+ * them.
+ */
 const SPLITS = [
   /^(.*?_git\/[^/]+)(.*)$/,
   /^(.*?)\/\/(.*)$/,

@@ -5,7 +5,10 @@ import { invariant } from "../../../core/model/base/invariant.ts";
 import type { Renderer } from "../../../ports/renderer.ts";
 import type { Sops } from "../sops/sops.ts";
 
-/** SOPS leaves keys readable. Other encrypted files, such as the values of another tool, need no key. */
+/**
+ * Matches an encrypted file that may be a manifest; SOPS leaves field names readable. Other files,
+ * such as the values of another tool, are not decrypted.
+ */
 const MAY_BE_MANIFEST = /^kind:|"kind":|^\s*"data": ?"ENC\[/m;
 
 /** Reads a YAML or JSON file as it is, or decrypted. */

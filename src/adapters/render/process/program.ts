@@ -31,7 +31,10 @@ export type Exit =
   | { readonly ok: true; readonly output: Buffer }
   | { readonly ok: false; readonly errors: string };
 
-/** Relative folders on the PATH are skipped: they could point into a checkout. */
+/**
+ * Finds a program on the PATH. Relative folders are skipped, because they could point into a
+ * checkout.
+ */
 export async function findProgram(
   program: Program,
   variables: Variables,
@@ -109,6 +112,6 @@ export interface Host {
   readonly scratchParents: readonly string[];
   /** Where folders with decrypted files may go: memory first, and never the work folder. */
   readonly privateParents: readonly string[];
-  /** For one run of a program. */
+  /** The time limit for one run of a program. */
   readonly timeoutMs: number;
 }

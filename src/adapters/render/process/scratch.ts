@@ -6,7 +6,7 @@ import { translateFileError } from "../../files/errors.ts";
 import { atExit } from "./exit.ts";
 
 const PREFIX = "lockstep-render-";
-/** Longer than any render may take. */
+/** A scratch folder older than this was left by a killed process. No render takes that long. */
 const ABANDONED_AFTER_MS = 600_000;
 const RECURSIVELY = { recursive: true, force: true };
 
@@ -34,13 +34,16 @@ async function makeScratch(parents: readonly string[]): Promise<string> {
       await removeAbandoned(parent);
       return await realpath(await mkdtemp(join(parent, PREFIX)));
     } catch {
-      // Read-only, as /tmp is in a hardened container: try the next one.
+      // The parent may be read-only, as /tmp is in a hardened container. Try the next one.
     }
   }
   throw new SourceError("no-work-folder", `cannot create a folder in ${parents.join(" or ")}`);
 }
 
-/** Removes what a killed process left behind. Folders of other users fail, which is fine. */
+/**
+ * Removes the scratch folders of killed processes. Failures, as for another user's folders, are
+ * ignored.
+ */
 async function removeAbandoned(parent: string): Promise<void> {
   const names = (await readdir(parent)).filter((name) => name.startsWith(PREFIX));
   await Promise.allSettled(

@@ -42,7 +42,10 @@ export class RemoteAccess {
     return caFile === undefined ? undefined : resolve(this.#configFolder, caFile);
   }
 
-  /** Read for each download, so a rotated token takes effect without a restart. */
+  /**
+   * The token for a host. It is read for each download, so a rotated token takes effect without a
+   * restart.
+   */
   async tokenFor(url: URL): Promise<string | undefined> {
     const { tokenFile, tokenEnv } = this.credentialsFor(url) ?? {};
     if (tokenFile !== undefined) {

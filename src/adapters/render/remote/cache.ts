@@ -36,7 +36,7 @@ export class DownloadCache {
     }
   }
 
-  /** The place for a clone, which expires like any other entry. */
+  /** The cache folder for a clone. It expires like any other entry. */
   async folderFor(key: string): Promise<string> {
     const path = join(this.#folder, `${sha256Hex(key)}.d`);
     await utimes(path, new Date(), new Date()).catch(() => undefined);

@@ -10,7 +10,7 @@ import {
 } from "./downloader.ts";
 
 const MANIFEST_TYPE = "application/vnd.oci.image.manifest.v1+json";
-/** The second one is what Helm pushed before 3.7. */
+/** The media types of a chart layer. Helm pushed the second one before 3.7. */
 const CHART_LAYER_TYPES = new Set([
   "application/vnd.cncf.helm.chart.content.v1.tar+gzip",
   "application/tar+gzip",
@@ -61,7 +61,7 @@ export async function pullFromRegistry(http: Downloader, chart: Chart): Promise<
   const challenge = String(first.headers["www-authenticate"]);
   const needsToken = first.status === 401 && /^bearer /i.test(challenge);
   const bearer = needsToken ? await requestToken(http, challenge, manifest) : undefined;
-  // A registry may redirect to the one that really holds the chart; the token is for that one.
+  // The registry may have redirected to another one, and the token is valid only there.
   const body = needsToken
     ? await http.read({ ...manifest, url: first.url, bearer })
     : bodyOf(first, where);
@@ -106,7 +106,10 @@ async function readVerified(http: Downloader, download: Download, digest = ""): 
   return bytes;
 }
 
-/** Public indexes reach tens of megabytes. In the layout that Helm writes, one chart's entries can be cut out before parsing. */
+/**
+ * Extracts one chart's entries from an index in Helm's own layout, before parsing. Public indexes
+ * reach tens of megabytes.
+ */
 function narrowIndex(text: string, name: string): string {
   const start = text.indexOf(`\n  ${name}:\n`);
   if (start < 0) return text;

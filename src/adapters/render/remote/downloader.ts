@@ -19,7 +19,7 @@ export interface Download {
   /** The file and line that reference the download. */
   readonly where: string;
   readonly accept?: string;
-  /** Replaces the configured credentials, for this URL's origin only. */
+  /** A bearer token that replaces the configured credentials, for this URL's origin only. */
   readonly bearer?: string | undefined;
 }
 
@@ -30,7 +30,10 @@ interface DownloadResponse {
   readonly body: Buffer;
 }
 
-/** GET requests. Every hop of a redirect must be an allowed host, and receives only its own credentials. */
+/**
+ * Sends GET requests. Every redirect must lead to an allowed host, which receives only its own
+ * credentials.
+ */
 export class Downloader {
   readonly #access: RemoteAccess;
   readonly #network: Network;
@@ -69,7 +72,10 @@ export class Downloader {
     return `Basic ${Buffer.from(`${username}:${token}`).toString("base64")}`;
   }
 
-  /** Each hop has its own client and timeout, because the CA file depends on the host. */
+  /**
+   * Sends one request without following redirects. Each has its own client and timeout, because the
+   * CA file depends on the host.
+   */
   async #send(url: URL, download: Download): Promise<DownloadResponse> {
     const { where, accept } = download;
     const authorization = await this.#authorization(url, download);
@@ -122,14 +128,18 @@ export function bodyOf({ url, status, body }: DownloadResponse, where: string): 
 }
 
 /**
- * The error is transient: the server may respond differently later, so the same commit is retried.
+ * The error for a failed download. It is transient, so the same commit is retried: the server may
+ * respond differently later.
  */
 export function downloadError({ url, where }: Download, reason: string): RenderError {
   const expected = "a published version that the agent may read";
   return new RenderError({ where, what: describe(url, reason), expected }, { isTransient: true });
 }
 
-/** Leaves out the user and the query, which can hold credentials. */
+/**
+ * Describes a failed download. The URL's user and query are left out, because they can hold
+ * credentials.
+ */
 function describe(url: URL, reason: string): string {
   return `cannot download ${url.origin}${url.pathname}: ${reason}`;
 }

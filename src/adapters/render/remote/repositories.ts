@@ -19,7 +19,9 @@ interface Revision {
 }
 
 interface RepositoriesOptions {
-  /** The stack's own source. Its SSH key serves all hosts, and its token its own host. */
+  /**
+   * The stack's own source. Its SSH key is used for all hosts, and its token only for its own host.
+   */
   readonly source: SourceConfig;
   readonly surroundings: SourceOptions;
   readonly access: RemoteAccess;

@@ -39,7 +39,10 @@ export function findSecrets(
   return lines.flatMap(assignedValues);
 }
 
-/** A program may split the file into manifests or variables, so each line's value counts as well. */
+/**
+ * The secrets in a binary file: its whole content, and each line's value, because a program may
+ * split it into manifests or variables.
+ */
 function wholeFileSecrets(plain: Buffer): readonly string[] {
   const text = plain.toString();
   if (!Buffer.from(text).equals(plain)) return [plain.toString("base64")];
@@ -69,7 +72,7 @@ function isComment(item: Json): boolean {
   return typeof item === "string" && CIPHERTEXT.test(item) && item.endsWith("type:comment]");
 }
 
-/** Every scalar stays text, so numbers keep their digits. */
+/** Parses YAML documents. Every scalar stays a string, so numbers keep their digits. */
 function documentsOf(text: string): readonly Json[] {
   return parseAllDocuments(text, { schema: "failsafe", logLevel: "silent" }).map((document) => {
     try {

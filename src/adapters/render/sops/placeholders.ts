@@ -7,8 +7,8 @@ import type { Sops } from "./sops.ts";
 const ENCRYPTED = /ENC\[AES256_GCM,[^[\]\s]*\]/g;
 
 /**
- * Stands in for SOPS where nothing may be decrypted. Each value becomes a placeholder that changes with its ciphertext, so
- * two commits can still be compared.
+ * Replaces SOPS where nothing may be decrypted. Each value becomes a placeholder that changes with
+ * its ciphertext, so two commits can still be compared.
  */
 export const SOPS_PLACEHOLDERS: Pick<Sops, "decrypt"> = {
   async decrypt(path, encrypted) {
@@ -49,7 +49,7 @@ function replaceInDocuments(
       document.getIn(steps),
     );
     if (!identity.includes(undefined) && identity.some(isEncrypted)) {
-      // Which object this is cannot be known, so a Secret named after the file represents it.
+      // The object's identity is encrypted, so a Secret named after the file represents it.
       const file = path
         .toLowerCase()
         .replaceAll(/[^a-z0-9]+/g, "-")

@@ -33,13 +33,13 @@ export class Sops {
     sizeCalculation: ({ bytes }) => bytes.length + 1,
   });
 
-  /** @param settings With an absolute path to the key file. */
+  /** @param settings Its key file must be an absolute path. */
   constructor(settings: DecryptionSettings | undefined, host: Host) {
     this.#settings = settings;
     this.#host = host;
   }
 
-  /** `undefined` if the file is not encrypted. */
+  /** Decrypts a file, or returns `undefined` if it is not encrypted. */
   async decrypt(path: string, encrypted: Buffer): Promise<Decrypted | undefined> {
     const format = detectFormat(path, encrypted);
     if (format === undefined) return undefined;
@@ -84,7 +84,10 @@ export class Sops {
   }
 }
 
-/** The program's own text is not shown: it can quote a malformed key, a decrypted value or a hash of the plaintext. */
+/**
+ * Explains a sops failure without quoting its output, which can hold a malformed key, a decrypted
+ * value or a hash of the plaintext.
+ */
 function explain(errors: string): string {
   if (!errors.includes("Failed to get the data key")) {
     return errors.includes("MAC mismatch")

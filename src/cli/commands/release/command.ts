@@ -85,8 +85,8 @@ async function release(
 }
 
 /**
- * Whether the agent ignores the object, or the whole stack if there is no key. With `wanted`, the
- * agent must be at that revision.
+ * Whether the agent ignores the object, or the whole stack if there is no key. If
+ * `requiredRevision` is set, the agent must be at that revision.
  */
 function isIgnoredByAgent(
   { objects, revision }: StackStatus,

@@ -48,7 +48,7 @@ export type ReleaseTarget =
 
 interface Lookup {
   readonly loaded: LoadedConfig;
-  /** Any stack of the configuration: its connection to the cluster is used. */
+  /** Any configured stack. Only its cluster connection and settings are used. */
   readonly opened: OpenedStack;
   readonly context: CommandContext;
 }
@@ -101,7 +101,10 @@ async function findStack(name: string, lookup: Lookup): Promise<Parsed<ReleaseTa
   return unknown ?? { ok: true, value: { kind: "stack", stack, revision: undefined } };
 }
 
-/** A stack that left the configuration has the agent's identity. `allow` does not apply, since members may predate it. */
+/**
+ * The cluster as a stack's service account, or as the agent for a stack that is not configured. The
+ * stack's `allow` limits are not applied, since its objects may predate them.
+ */
 function clusterOf(
   name: string | undefined,
   { loaded, opened }: Lookup,
@@ -114,7 +117,10 @@ function clusterOf(
   return clusterFor({ ...stack, allow: undefined });
 }
 
-/** The object's stack is not known yet, and perhaps only its service account may read it. */
+/**
+ * Reads an object as the agent, or else as each stack's service account. Its stack is not known
+ * yet, and only that stack may have access.
+ */
 async function readAsAnyStack(ref: ObjectRef, lookup: Lookup): Promise<Observation> {
   const own = await clusterOf(undefined, lookup).read(ref);
   if (own.kind !== "unreadable") return own;
@@ -175,8 +181,8 @@ async function findObject(id: ObjectId, lookup: Lookup): Promise<Parsed<ReleaseT
 }
 
 /**
- * An absent object is not an error if Git or a stored status knows it. Otherwise its id is probably
- * mistyped.
+ * Resolves an object that is not in the cluster. If neither Git nor a stored status has it, the id
+ * is probably mistyped, which is an error.
  */
 async function findAbsent(id: ObjectId, lookup: Lookup): Promise<Parsed<ReleaseTarget>> {
   const { config } = lookup.loaded;
@@ -263,7 +269,7 @@ function findUnlabelledOwner(
   return { kind: "stack", name: named ?? stacks[0]?.name ?? "" };
 }
 
-/** Rejects an object that is still managed in Git, because the next pass would take it back. */
+/** Rejects an object that is still managed in Git, because the next pass would manage it again. */
 async function findInGit(
   released: Extract<ReleaseTarget, { readonly kind: "object" }>,
   config: StackConfig,
@@ -288,8 +294,8 @@ function stillInGit({ location: place }: Manifest, id: ObjectId): Parsed<never> 
 }
 
 /**
- * A checkout without a cluster treats unknown kinds as namespaced, so the namespace is ignored for
- * a cluster-scoped object.
+ * Compares an id from Git with a live one. The namespace is ignored for a cluster-scoped object,
+ * because a checkout without a cluster treats unknown kinds as namespaced.
  */
 function isSameObject(inGit: ObjectId, live: ObjectId): boolean {
   const isSameNamespace = live.namespace === "" || inGit.namespace === live.namespace;

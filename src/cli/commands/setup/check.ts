@@ -76,7 +76,7 @@ export async function checkSetup(
     });
     checks.push(manifests);
   }
-  // The embedded cluster allows everything.
+  // The embedded cluster has no RBAC, so there are no permissions to check.
   if (contents.length > 0 && config.cluster.connect !== "embedded") {
     checks.push(...(await checkPermissions(command, contents, config, commandContext)));
   }

@@ -108,7 +108,7 @@ async function listObjects(
   const lists = kinds.map(async (kind) => {
     const served = await cluster.findKind(parseKind(kind));
     if (served === undefined) return [];
-    // In all namespaces, because a source may be in another one than the object that uses it.
+    // List all namespaces, because an object may use a source from another namespace.
     return cluster.list({
       apiVersion: apiVersionOf(served),
       kind: served.kind,

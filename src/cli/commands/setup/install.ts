@@ -24,7 +24,7 @@ import { findResources, localConfig, surveyStack } from "./survey.ts";
 
 type Install = CommandOf<"install">;
 
-/** kubectl and Helm read YAML 1.1. */
+/** The YAML output options. kubectl and Helm read YAML 1.1. */
 const STYLE = { compat: "yaml-1.1", aliasDuplicateObjects: false, lineWidth: 0 } as const;
 
 /** Prints the manifests of the agent. It writes nothing. @returns the exit code. @throws {AgentError} */
@@ -87,7 +87,10 @@ export async function printInstall(
   return EXIT_CODES.inSync;
 }
 
-/** Applying a bare Namespace over an existing one could remove its labels, so only missing ones are printed. */
+/**
+ * The namespaces that the roles need and the cluster lacks. Applying a bare Namespace over an
+ * existing one could remove its labels.
+ */
 async function findMissingNamespaces(
   { rules }: Installation,
   cluster: ClusterPort,
@@ -113,7 +116,10 @@ function render({ format }: Install, install: Installation, namespaces: readonly
   return items.map((each) => stringify(each, STYLE)).join("---\n");
 }
 
-/** The output never holds a credential, so the user creates the Secret. */
+/**
+ * Instructions for creating the credentials Secret, if it lacks a key. The printed manifests never
+ * hold a credential.
+ */
 async function describeCredentials(
   install: Installation,
   command: Install,
