@@ -4,6 +4,7 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
+  historyOf,
   keyOf,
   NEW,
   OLD,
@@ -129,3 +130,16 @@ test.each([
     expect(actionsOf({ ...snapshot, rollouts })).toEqual([action]);
   },
 );
+
+test.each([
+  ["successor", { app: "web" }],
+  ["unrelated workload", { app: "cart" }],
+])("a prune requests the missing rollout status of an observed %s", (_, labels) => {
+  const git = [web, workload("new", labels)];
+  const snapshot = snapshotAfter(git, [old]);
+  const key = "Deployment.apps/shop/new";
+  const rollouts = new Map([...snapshot.rollouts].filter(([each]) => each !== key));
+  const history = historyOf({ [keyOf(old.body)]: { ownMode: "enforce" } });
+  const rules = { ...snapshot.rules, modes: new Map([["Deployment.apps", "observe"]]) };
+  expect(decide({ ...snapshot, rollouts, history, rules }).asked).toContain(`ask rollout ${key}`);
+});
