@@ -214,10 +214,10 @@ function createCommandContext(
     seedExample: async (config, stack) => {
       const example = await seedExample(config, stack, configFolder);
       const { url } = stack.source;
-      if (example === "made") {
+      if (example === "created") {
         log.info(`created the example repository ${url} from manifests-example`);
       }
-      return example === "other"
+      return example === "not-example"
         ? undefined
         : displayPath(resolve(configFolder, url), process.cwd());
     },

@@ -59,11 +59,8 @@ export function resolveSourceOptions(
   return { ...base, workDir, configFolder, seedFolder: madeFrom };
 }
 
-/**
- * `made`: the example repository was just created. `there`: it already existed. `other`: the source
- * is not the example.
- */
-type ExampleState = "made" | "there" | "other";
+/** The result of `seedExample`. `not-example` means that the stack has another source. */
+type ExampleState = "created" | "existing" | "not-example";
 
 /**
  * Creates the example repository from `manifests-example` beside the configuration, if the stack's
@@ -75,9 +72,9 @@ export async function seedExample(
   configFolder: string,
 ): Promise<ExampleState> {
   const example = locateExample(config, stack, configFolder);
-  if (example === undefined) return "other";
+  if (example === undefined) return "not-example";
   const isCreated = await seedRepository({ ...example, branch: stack.source.branch });
-  return isCreated ? "made" : "there";
+  return isCreated ? "created" : "existing";
 }
 
 /**

@@ -118,9 +118,9 @@ test("a half-created repository is created again", async () => {
 });
 
 test.each([
-  { url: ".lockstep/repository", example: "made", again: "there" },
-  { url: "repository", example: "other", again: "other" },
-  { url: "https://git.example/team/stack", example: "other", again: "other" },
+  { url: ".lockstep/repository", example: "created", again: "existing" },
+  { url: "repository", example: "not-example", again: "not-example" },
+  { url: "https://git.example/team/stack", example: "not-example", again: "not-example" },
 ])("a source $url is $example, and at the next start $again", async ({ url, example, again }) => {
   const folder = await makeFolder();
   await mkdir(join(folder, "manifests-example"));

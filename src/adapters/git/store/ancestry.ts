@@ -22,22 +22,22 @@ export async function relateCommits(
   if (inOthersHistory === "found") return "ancestor";
   const inOwnHistory = await search({ from: commit, wanted: other }, readParents);
   if (inOwnHistory === "found") return "descendant";
-  return inOthersHistory === "nowhere" && inOwnHistory === "nowhere" ? "diverged" : "unknown";
+  return inOthersHistory === "not-found" && inOwnHistory === "not-found" ? "diverged" : "unknown";
 }
 
 async function search(
   walk: { readonly from: string; readonly wanted: string },
   readParents: ReadParents,
-): Promise<"found" | "nowhere" | "cut-off"> {
+): Promise<"found" | "not-found" | "incomplete"> {
   const seen = new Set([walk.from]);
   let isCutOff = false;
   // Iterating a Set also visits the items that are added meanwhile, so it serves as the queue.
   for (const commit of seen) {
     if (commit === walk.wanted) return "found";
-    if (seen.size > COMMITS_MAX) return "cut-off";
+    if (seen.size > COMMITS_MAX) return "incomplete";
     const parents = await readParents(commit);
     if (parents === undefined) isCutOff = true;
     for (const parent of parents ?? []) seen.add(parent);
   }
-  return isCutOff ? "cut-off" : "nowhere";
+  return isCutOff ? "incomplete" : "not-found";
 }

@@ -98,6 +98,7 @@ function allKindsOf(group: string): string {
   return kindKey({ group, kind: ANY_KIND });
 }
 
+/** Whether a kind has matching objects. `unknown`: the list is forbidden. `unanswered`: 429 or 5xx. */
 type ProbeResult = "some" | "none" | "unknown" | "unanswered";
 
 async function searchKind(

@@ -218,7 +218,7 @@ async function findPresent(
 ): Promise<Parsed<ReleaseTarget>> {
   const owner = findLiveOwner(live, lookup);
   const id = objectKey(ref.id);
-  if (owner.kind === "nobody") {
+  if (owner.kind === "none") {
     const message = "not managed by Lockstep";
     return { ok: true, value: { kind: "nothing", id, outcome: "not-ours", message } };
   }
@@ -235,7 +235,7 @@ async function findPresent(
 }
 
 type LiveOwner =
-  | { readonly kind: "nobody" }
+  | { readonly kind: "none" }
   | { readonly kind: "stack" | "other"; readonly name: string };
 
 /**
@@ -265,7 +265,7 @@ function findUnlabelledOwner(
   const isOurs = readManagerEntries(live).entries.some((entry) =>
     names.some((name) => isOwnEntry(entry, name)),
   );
-  if (!isOurs && named === undefined) return { kind: "nobody" };
+  if (!isOurs && named === undefined) return { kind: "none" };
   return { kind: "stack", name: named ?? stacks[0]?.name ?? "" };
 }
 
