@@ -61,9 +61,9 @@ function addedByEntry(analysis: DriftAnalysis): readonly Move[] {
 }
 
 /**
- * Whether an entry's paths can be additions. Writes through `scale` are not, because replicas that
- * Git omits are left to others. An Apply entry under an earlier name of Lockstep is migrated whole
- * instead.
+ * Whether an entry's paths can be additions. Writes through `scale` are not, because Lockstep does
+ * not manage replicas that Git omits. An Apply entry under an earlier name of Lockstep is migrated
+ * whole instead.
  */
 function mayAdd(analysis: DriftAnalysis, entry: ManagerEntry): boolean {
   const role = managerRoleOf(entry, analysis.input.rules);
@@ -93,7 +93,7 @@ function isEarlierApply(analysis: DriftAnalysis, entry: ManagerEntry): boolean {
 interface AdditionSearch {
   readonly scene: DriftAnalysis;
   readonly entry: ManagerEntry;
-  /** The result of `ownedByAllowed`. */
+  /** The result of `findAllowedPaths`. */
   readonly kept: FieldSet;
 }
 
@@ -111,8 +111,9 @@ function addedBelow(search: AdditionSearch, set: FieldSet, prefix: FieldPath): F
 }
 
 /**
- * An added list item includes all its fields, even protected ones and those of other owners. The
- * server removes an item whole once no manager owns the item itself.
+ * The part of a node that is an addition. An added list item includes all its fields, even
+ * protected ones and those of other owners, because the server removes an item whole once no
+ * manager owns the item itself.
  */
 function addedNode(search: AdditionSearch, node: FieldNode, path: FieldPath): FieldNode {
   const isAdded = node.isMember && isAddition(search, node, path);
@@ -122,7 +123,7 @@ function addedNode(search: AdditionSearch, node: FieldNode, path: FieldPath): Fi
   return { element: node.element, isMember, children: withoutKeys(children, node.element) };
 }
 
-/** A list item that remains must keep its merge keys. */
+/** Drops the merge keys from a list item's fields, because an item that remains needs them. */
 function withoutKeys(set: FieldSet, element: PathElement): FieldSet {
   if (element.kind !== "key") return set;
   const names = new Set([...element.keys.keys()].map((name) => `f:${name}`));
@@ -247,7 +248,7 @@ function chooseWholePaths(
   });
 }
 
-/** Maps whose keys are independent of each other, and `metadata`, which is never reported whole. */
+/** Maps whose additions are reported one key at a time. */
 const KEY_BY_KEY = ["metadata", "labels", "annotations", "data", "binaryData"];
 
 function isWhole(analysis: DriftAnalysis, node: FieldNode, path: FieldPath): boolean {

@@ -21,7 +21,7 @@ import {
   type ManagedObject,
 } from "./ownership/rules/controller-fields.ts";
 
-/** Why a manager may hold a value that differs from Git's. */
+/** The reason why a field manager may keep a value that differs from Git. */
 export interface Allowance {
   readonly why: string;
   /** `serialization` means that the two values are equivalent, so there is nothing to report. */
@@ -40,8 +40,9 @@ const SERIALIZED: Allowance = {
 };
 
 /**
- * Whether the entry may keep a changed value. Adding one member inside an atomic list takes over the whole list, so
- * such a value is allowed if every difference inside it is.
+ * Why the entry may keep a changed value, or `undefined` if it may not. Adding one member inside an
+ * atomic list takes over the whole list, so such a value is allowed if every difference inside it
+ * is.
  */
 export function allowChange(
   entry: ManagerEntry,
@@ -58,7 +59,10 @@ export function allowChange(
   return inside.find((each) => each !== SERIALIZED) ?? inside[0];
 }
 
-/** The earlier writers of an atomic value whose disallowed additions are still in it. */
+/**
+ * The managers whose disallowed additions are still inside an atomic value, although another
+ * manager now owns it.
+ */
 export function findHiddenWriters(
   change: Mismatch,
   edits: readonly AtomicEdit[],
@@ -103,7 +107,10 @@ function allowMismatch(
   return isZero(live) ? SERIALIZED : { why, by: "controller" };
 }
 
-/** A controller's Go types also drop zero values from fields tagged `omitempty`. */
+/**
+ * Whether a difference comes only from a Go client's serialization: a canonical form, or a zero
+ * value dropped by `omitempty`.
+ */
 function isReserialized(entry: ManagerEntry, mismatch: Mismatch, object: ManagedObject): boolean {
   if (mismatch.live !== undefined) return isCanonicalForm(mismatch);
   return isZero(mismatch.desired ?? null) && findControllerRole(entry, object) !== undefined;
@@ -119,7 +126,11 @@ function isZero(value: Json): boolean {
  */
 const QUANTITY_FIELD = /\/(?:(?:requests|limits)\/[^/]+|cpu|memory|storage|size|sizeLimit)$/;
 
-/** @see https://pkg.go.dev/time#ParseDuration */
+/**
+ * Matches a Go duration in hours, minutes and seconds.
+ *
+ * @see https://pkg.go.dev/time#ParseDuration
+ */
 const DURATION = /^(?=\d)(?:([\d.]+)h)?(?:([\d.]+)m)?(?:([\d.]+)s)?$/;
 
 /** Whether a Go client only rewrote a value in its canonical form: `0.5` as `500m`, or `1h` as `1h0m0s`. */

@@ -23,8 +23,8 @@ export interface DriftInput {
   readonly desired: JsonObject | "unknown";
   /**
    * The desired object of the active revision, used only if the last applied one is unknown. A
-   * field that it omits was probably omitted before too. Without it, nothing is classed as an
-   * addition.
+   * field that it omits was probably omitted before too. If both are unknown, nothing is classed as
+   * an addition.
    */
   readonly pending?: JsonObject | undefined;
   readonly rules: OwnershipRules;
@@ -36,12 +36,13 @@ export interface DriftInput {
    */
   readonly created?: JsonObject;
   /**
-   * The result of a dry-run create under a probe name. A live value that it also has is a default.
+   * The result of a dry-run create under another name. A live value that also appears here is a
+   * server default.
    */
   readonly clean?: JsonObject | undefined;
   /**
-   * `live` at each API version that its entries use. Without it, no path is transferred between
-   * versions.
+   * `live` at each API version that its `managedFields` entries use. If this is omitted, no path is
+   * transferred between versions.
    */
   readonly byVersion?: ObjectByVersion;
   /** The result of a dry-run apply onto `live`, which shows exactly what an apply would change. */
@@ -56,8 +57,12 @@ export interface FoundDrift {
   /** `drift.path` in parsed form. It is empty for ownership drift. */
   readonly location: FieldPath;
   /**
-   * `ownership`: only the owners differ (`coowned`, `legacy`). `lost`: Lockstep's entry is gone, so
-   * its fields cannot be distinguished from others' until the next apply.
+   * What differs:
+   *
+   * - `value`: a field's value.
+   * - `ownership`: only its owners (`coowned`, `legacy`).
+   * - `lost`: Lockstep's `managedFields` entry is gone, so its fields cannot be identified until
+   * the next apply.
    */
   readonly concerns: "value" | "ownership" | "lost";
   /**
@@ -66,7 +71,7 @@ export interface FoundDrift {
    */
   readonly isRevertible: boolean;
   /**
-   * The transfers for `planTransfer` to make before the apply. It is empty if a plain apply is
+   * The paths that `planTransfer` must move to Lockstep before the apply. Empty if a plain apply is
    * enough, or no revert is possible.
    */
   readonly moves: readonly Move[];

@@ -7,7 +7,10 @@ import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
 import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
 import { resolvePath } from "./ownership/fields/resolution.ts";
 
-/** What one manager wrote inside an atomic value. `managedFields` forgets this as soon as another manager changes the value. */
+/**
+ * The members that one manager wrote inside an atomic value. `managedFields` loses this information
+ * as soon as another manager changes the value.
+ */
 export interface AtomicEdit {
   /** The path of the atomic value, from `formatPath`. */
   readonly path: string;
@@ -21,13 +24,13 @@ const EDITS_MAX = 64;
 interface Write {
   readonly differences: readonly Difference[];
   readonly after: JsonObject;
-  /** The entries of `after`, without Lockstep's. */
+  /** The `managedFields` entries of `after`, without Lockstep's. */
   readonly entries: readonly ManagerEntry[];
 }
 
 /**
- * Adds one write to the known edits. A member is kept until it is removed, or Lockstep writes the
- * value.
+ * Adds one write to the recorded edits. A member stays recorded until it is removed, or Lockstep
+ * writes the value.
  */
 export function recordAtomicEdits(
   known: readonly AtomicEdit[],

@@ -56,8 +56,8 @@ export const UNATTRIBUTED: Attribution = {
 };
 
 /**
- * Orders owners by how likely they wrote the value: merged entries, then Update before Apply, then
- * the newest.
+ * Orders owners by how likely they wrote the value: entries that the server merged from several
+ * managers, then Update before Apply, then the newest.
  */
 function compareOwners(a: ManagerEntry, b: ManagerEntry): number {
   const merged = Number(isAttributable(a)) - Number(isAttributable(b));

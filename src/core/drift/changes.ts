@@ -11,7 +11,7 @@ import { type MergeShape, shapeBelow, shapeOf } from "./ownership/fields/merge-s
 import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
 import { setsPath, valueIn } from "./ownership/fields/resolution.ts";
 
-/** Where the cluster differs from what Git sets. */
+/** The fields that Git sets and whose live value differs. */
 export interface ChangedValues {
   readonly found: readonly FoundDrift[];
   /**
@@ -72,7 +72,9 @@ interface Change extends Mismatch {
   readonly class: "changed" | "removed" | "added";
 }
 
-/** Returns `undefined` if there is no dry-run result. */
+/**
+ * The changes that a dry-run apply would undo. Returns `undefined` if there is no dry-run result.
+ */
 function changesByDryRun(
   analysis: DriftAnalysis,
   shape: MergeShape,
@@ -106,7 +108,7 @@ interface Baseline {
   readonly shape: MergeShape;
 }
 
-/** Only the relative order of the items that Git sets matters. */
+/** False for a reordering that keeps the relative order of the items that Git sets. */
 function isRelevantReorder(difference: Difference, { desired, shape }: Baseline): boolean {
   if (difference.kind !== "order") return true;
   const below = shapeBelow(shape, difference.path);
@@ -130,8 +132,8 @@ function asChange(difference: Difference, desiredObject: JsonObject): Change {
 }
 
 /**
- * A field that an apply would remove is an addition. It has already been transferred to Lockstep,
- * so no foreign entry shows it.
+ * The drift class of a field, from its live value and its value after a dry-run apply. A field that
+ * the apply would remove is an addition that was already transferred to Lockstep.
  */
 function classOf(live: Json | undefined, applied: Json | undefined): Change["class"] {
   if (live === undefined) return "removed";
@@ -139,8 +141,8 @@ function classOf(live: Json | undefined, applied: Json | undefined): Change["cla
 }
 
 /**
- * Without a dry run: the desired values that the live object lacks, or that a foreign manager has
- * overwritten.
+ * Finds changes without a dry run: desired values that the live object lacks, or that a foreign
+ * manager has overwritten.
  */
 function lostValues(analysis: DriftAnalysis, { desired, shape }: Baseline): readonly Change[] {
   return diffJson(comparedPart(analysis.input.live), desired, shape)
@@ -154,8 +156,8 @@ function lostValues(analysis: DriftAnalysis, { desired, shape }: Baseline): read
 }
 
 /**
- * Removing a field removes it from every entry. A missing field that Lockstep still owns was only
- * normalized.
+ * Whether Lockstep no longer owns a missing field, which shows that a client removed it. If
+ * Lockstep still owns it, the server only normalized it away.
  */
 function isLost(analysis: DriftAnalysis, path: FieldPath): boolean {
   return analysis.own !== undefined && !isOurs(analysis, path);
@@ -190,7 +192,7 @@ function changesWithoutBaseline(analysis: DriftAnalysis): readonly Change[] {
   });
 }
 
-/** The allowance of the first manager that changed the value, if all of them have one. */
+/** Why a change is allowed, or `undefined` unless it is allowed for every manager that wrote it. */
 function findAllowance(analysis: DriftAnalysis, change: Change): Allowance | undefined {
   const { id, live, rules } = analysis.input;
   const context = { id, rules, object: { live, git: analysis.git ?? {} } };
@@ -209,7 +211,8 @@ function writersOf(analysis: DriftAnalysis, change: Change): readonly ManagerEnt
   const owners = changersOf(analysis, change.path);
   if (owners.length === 0 || atomicEdits.length === 0) return owners;
   const context = { id, rules, object: { live, git: analysis.git ?? {} } };
-  // A rule gives the whole value to its owner, and a revert would also undo what that rule protects.
+  // An explicit rule allows the whole value, so earlier writers count only if the allowance was
+  // inferred.
   const isInferred = owners.every((entry) => {
     const by = allowChange(entry, change, context)?.by;
     return by === "controller" || by === "serialization";
@@ -230,8 +233,8 @@ function describe(analysis: DriftAnalysis, change: Change): Drift {
 }
 
 /**
- * The managers that may have changed a value. There are none while Lockstep owns the path: then a
- * webhook changed it, not a co-owner.
+ * The other managers that may have changed a value. Empty while Lockstep owns the path, because
+ * then an admission webhook changed it.
  */
 function changersOf(analysis: DriftAnalysis, path: FieldPath): readonly ManagerEntry[] {
   return isOurs(analysis, path) ? [] : ownersOf(analysis, path);

@@ -32,13 +32,13 @@ export interface Drift {
   readonly desired: Json | undefined;
   /** The value in the cluster, or `undefined` if the path is absent. */
   readonly live: Json | undefined;
-  /** The field manager that owns the path. It is empty if the path has no owner. */
+  /** The field manager that owns the path, or empty if there is none. */
   readonly manager: string;
   readonly operation: "Apply" | "Update" | "";
-  /** RFC 3339; empty when unknown. */
+  /** When the manager last wrote, as RFC 3339. Empty if unknown. */
   readonly at: string;
   readonly attribution: "recorded" | "shared" | "unknown";
-  /** Other managers that own the same path (`shared`). */
+  /** The other managers that own the same path. */
   readonly sharedWith: readonly string[];
   /** The rule that allows or ignores the difference, if any. */
   readonly rule?: string;

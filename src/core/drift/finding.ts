@@ -16,8 +16,8 @@ export interface DriftFinding {
   /** Differences at ignored paths, which are reported but not reverted. */
   readonly ignored: readonly Drift[];
   /**
-   * Some additions may be defaults. They must not be transferred until a dry-run create (`clean`)
-   * has decided that.
+   * Some additions may be server defaults. They must not be transferred until a dry-run create
+   * (`dryRunCreated`) has ruled that out.
    */
   readonly needsProbe: boolean;
 }

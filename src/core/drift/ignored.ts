@@ -12,7 +12,7 @@ import { managerRoleOf } from "./ownership/rules/allow-rules.ts";
 import { replaceUnmanaged } from "./unmanaged/replacement.ts";
 import { findUnmanaged } from "./unmanaged/unmanaged-path.ts";
 
-/** The most differences reported for one object. A rule can cover a whole spec. */
+/** The most differences reported for one object. One ignore rule can cover a whole spec. */
 const DIFFERENCES_MAX = 100;
 
 /**

@@ -10,8 +10,9 @@ const KEYS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Whether a difference is only in the annotations that Lockstep writes for itself. They are restored, but not reported:
- * `kubectl rollout undo` copies old ones from a ReplicaSet, and `kubectl replace` drops them, without the user meaning to.
+ * Whether a difference is only in the annotations that Lockstep writes for itself. They are
+ * restored but not reported, because users change them unintentionally: `kubectl rollout undo`
+ * copies old ones from a ReplicaSet, and `kubectl replace` drops them.
  */
 export function isOwnAnnotation({
   path,

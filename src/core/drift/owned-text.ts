@@ -10,8 +10,8 @@ import { formatPath } from "./ownership/fields/path.ts";
 import { resolvePath, valueIn } from "./ownership/fields/resolution.ts";
 
 /**
- * The canonical text of the values that Lockstep's entry owns, for the caller to hash. A different
- * hash later suggests that they were changed, removed or reordered.
+ * Serializes the values that Lockstep's `managedFields` entry owns, for the caller to hash. A
+ * different hash later suggests that they were changed, removed or reordered.
  *
  * For a container with owned children only its existence counts, so additions by others have no
  * effect. The order of list items counts.
@@ -20,7 +20,11 @@ export function ownedText(live: JsonObject, ownEntry: ManagerEntry): string {
   return canonicalText(linesOf(live, ownEntry.fields, ""));
 }
 
-/** @param value The value at `prefix`, passed down so that it is resolved only once. */
+/**
+ * One `[path, ...state]` row for each member of the set.
+ *
+ * @param value The value at `prefix`, passed down so that it is resolved only once.
+ */
 function linesOf(value: Json | undefined, set: FieldSet, prefix: string): readonly Json[] {
   return nodesInLiveOrder(value, set).flatMap((node) => {
     const path = prefix + formatPath([node.element]);
@@ -30,7 +34,10 @@ function linesOf(value: Json | undefined, set: FieldSet, prefix: string): readon
   });
 }
 
-/** Returns an empty list for a missing path. */
+/**
+ * What is recorded for one path: a leaf's value, a container's existence, or nothing if the path is
+ * missing.
+ */
 function stateOf(found: Json | undefined, node: FieldNode): readonly Json[] {
   if (found === undefined) return [];
   return isLeaf(node) ? ["value", found] : ["present"];

@@ -81,7 +81,9 @@ export function findUnowned(analysis: DriftAnalysis): readonly FoundDrift[] {
     }));
 }
 
-/** Metadata other than labels and annotations belongs to the server. */
+/**
+ * Whether a path can be drift. Metadata other than labels and annotations belongs to the server.
+ */
 function isTracked(path: FieldPath): boolean {
   const text = formatPath(path);
   return !text.startsWith("/metadata/") || /^\/metadata\/(?:labels|annotations)(?:\/|$)/.test(text);

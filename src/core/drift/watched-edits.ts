@@ -56,7 +56,8 @@ const VALUE_CHARACTERS_MAX = 4096;
  * writer of neither afterwards. Earlier edits of the same paths are dropped.
  *
  * The two versions must be consecutive, so they must come from a watch and not from a list.
- * @returns `known` itself if no compared field changed.
+ *
+ * @returns `earlierEdits` itself if no compared field changed.
  */
 export function recordEdits(
   known: readonly WatchedEdit[],
@@ -104,14 +105,17 @@ function isSmall(value: Json = null): boolean {
   return canonicalText(value).length <= VALUE_CHARACTERS_MAX;
 }
 
-/** Lockstep's own applies are recognized by the `part-of` label that they own. */
+/**
+ * Whether the entry is another manager's Apply. Lockstep's is recognized by the `part-of` label
+ * that it owns.
+ */
 function isForeignApply(writer: ManagerEntry | undefined): boolean {
   return writer?.operation === "Apply" && !hasPath(writer.fields, PART_OF);
 }
 
 const PART_OF = fieldPath(["metadata", "labels", CONTROL_KEYS.partOf]);
 
-/** Omits the entry's field set, to save memory. */
+/** The entry's manager, operation and time. Its field set is omitted to save memory. */
 function writerOf(writer: ManagerEntry | undefined): WatchedEdit["writer"] {
   if (writer === undefined) return undefined;
   const { manager, operation, time } = writer;

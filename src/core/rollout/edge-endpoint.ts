@@ -20,11 +20,11 @@ export interface EdgeEndpoint {
    */
   readonly desired: JsonObject | undefined;
   /**
-   * The state of our change to it.
+   * The state of Lockstep's change to the object.
    *
    * - `none`: Git's version is already applied.
    * - `pending`: Git differs from the last applied state, and nothing was sent yet.
-   * - `sent`: it was applied earlier in this pass, so its rollout status predates the write.
+   * - `sent`: applied earlier in this pass, so its rollout status predates the write.
    */
   readonly change: "none" | "pending" | "sent";
   /**
@@ -40,18 +40,21 @@ export interface EdgeEndpoint {
   readonly isDone?: boolean | undefined;
   /** Why a hook has not completed its current run. This overrides its live status. */
   readonly hookVerdict?: Verdict | undefined;
-  /** Why its operator cannot have rolled out a recent change yet, even if it looks ready. */
+  /**
+   * Set while its operator has not yet reacted to a recent change. The object then waits even if it
+   * looks ready.
+   */
   readonly lag?: Verdict | undefined;
   /** Any failure that it reports is too recent to count, because its operator may still retry. */
   readonly mayRecover?: boolean | undefined;
-  /** Its uid has changed since we last applied it. */
+  /** Its uid has changed since Lockstep last applied it. */
   readonly isRecreated: boolean;
-  /** Fields that we manage have drifted and are not reverted yet. */
+  /** Its managed fields have drifted and are not reverted yet. */
   readonly isDrifted: boolean;
   /**
-   * The downgrade rule holds its write for some dependent. Other dependents then do not wait for
-   * that write under the rollout rule, which could deadlock three objects when a status reports
-   * only the lowest version.
+   * Its downgrade is held because a dependent runs a higher version. Other dependents then do not
+   * wait for that write, which could deadlock three objects when a status reports only the lowest
+   * version.
    */
   readonly isDowngradeHeld?: boolean | undefined;
   /** The error message, if its write or its component was rejected. */

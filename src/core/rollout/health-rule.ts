@@ -10,13 +10,19 @@ import { kindKey } from "../model/object/object-id.ts";
 
 /** The health rule of one kind, from the configuration or the catalogue. */
 export interface HealthRule {
-  /** Must be true. Without it the next rule decides: the catalogue's, then the default. */
+  /**
+   * Must be true for the object to be ready. If unset, the catalogue's rule applies, and then the
+   * status conventions.
+   */
   readonly ready?: Expression | undefined;
   /** While true, the object is not ready, regardless of `ready`. */
   readonly progressing?: Expression | undefined;
-  /** When true the object is stalled at once. */
+  /** If true, the object counts as stalled immediately. */
   readonly failed?: Expression | undefined;
-  /** By default, required if the CRD declares the field. */
+  /**
+   * Whether `status.observedGeneration` is required. By default it is if the CRD declares the
+   * field.
+   */
   readonly observedGeneration?: HealthEntry["observedGeneration"] | undefined;
   /** By default a custom resource is rolled out only when the workloads and pods that it owns are. */
   readonly workloads?: "required" | "ignored" | undefined;
@@ -45,7 +51,7 @@ export function indexByKind<Entry extends HealthEntry | (HealthRule & { readonly
   };
 }
 
-/** Entries are parsed on first use, which keeps the catalogue out of the start-up time. */
+/** The catalogue's health rules. Each is compiled on first use, to keep start-up fast. */
 const ENTRIES = indexByKind(
   CATALOGUE.flatMap(({ health = [] }) => health).map((entry) => ({
     ...entry,

@@ -10,9 +10,9 @@ import { findWriteTime } from "./write-times.ts";
 
 /**
  * Whether the controller has observed the object's current generation. If the kind requires
- * `status.observedGeneration`, a missing one means no. Conditions with their own generation must be
- * current too. Without a status subresource every status write bumps the generation, so the check
- * is skipped.
+ * `status.observedGeneration`, a missing one counts as not observed. Conditions with their own
+ * generation must be current too. Without a status subresource every status write bumps the
+ * generation, so the check is skipped.
  *
  * @see
  * https://github.com/kubernetes/community/blob/master/contributors/devel/sig-architecture/api-conventions.md#typical-status-properties
@@ -38,7 +38,7 @@ export function isObserved(rollout: RolloutStatus): boolean {
  */
 export function mayFailAtCurrentSpec(object: JsonObject): boolean {
   if (!areConditionsCurrent(object, generationOf(object) ?? 0)) return false;
-  // Such an operator does not write the same failure again.
+  // These operators do not write the same failure again, so the status time proves nothing.
   if (rolloutFactsOf(object).observesOnlySuccess === true) return true;
   return (findWriteTime(object, "status") ?? -1) >= (findWriteTime(object, "spec") ?? 0);
 }
@@ -54,21 +54,27 @@ const KINDS_WITH_OBSERVED_GENERATION: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Some built-in kinds, such as autoscalers, declare the field although their controllers never
- * write it.
+ * Whether the kind must have `status.observedGeneration`. Some built-in kinds, such as autoscalers,
+ * declare the field although their controllers never write it.
  */
 function requiresObservedGeneration({ object, facts }: RolloutStatus): boolean {
   if (isBuiltInKind(object)) return KINDS_WITH_OBSERVED_GENERATION.has(kindKey(idOf(object)));
   return facts.declaresObservedGeneration;
 }
 
-/** The Gateway API's lists. Nested conditions elsewhere may be copied from other objects, with their generations. */
+/**
+ * The Gateway API's status lists, whose conditions are checked too. Nested conditions elsewhere may
+ * be copied from other objects, with their generations.
+ */
 const NESTED_LISTS = ["parents", "ancestors", "listeners"];
 
-/** Pods are exempt, because the scheduler does not update its condition after a resize. */
+/**
+ * Whether no condition has an older `observedGeneration`. Pods are exempt, because the scheduler
+ * does not update its condition after a resize.
+ */
 function areConditionsCurrent(body: JsonObject, generation: number): boolean {
   if (workloadFamilyOf(body) === "Pod") return true;
-  // Beside a current Ready, an older condition records a past step, such as Initialized.
+  // If Ready is current, an older condition only records a past step, such as Initialized.
   const isReadyCurrent = (observedIn(conditionOf(body, "Ready")) ?? -1) >= generation;
   const own = isReadyCurrent ? [] : listAt(body, "status", "conditions");
   const nested = NESTED_LISTS.flatMap((key) => listAt(body, "status", key)).flatMap((each) =>
@@ -77,7 +83,7 @@ function areConditionsCurrent(body: JsonObject, generation: number): boolean {
   return [...own, ...nested].every((each) => (observedIn(each) ?? generation) >= generation);
 }
 
-/** Some kinds, such as Argo's Rollout, write the number as text. */
+/** Reads `observedGeneration`. Some kinds, such as Argo's Rollout, write it as a string. */
 function observedIn(value: Json | undefined): number | undefined {
   const observed = valueAt(value, "observedGeneration");
   if (typeof observed === "number") return observed;

@@ -1,11 +1,11 @@
 import type { JsonObject } from "../model/object/json.ts";
 import type { HealthRule } from "./health-rule.ts";
 
-/** What the API server serves for a kind, as far as health rules need it. */
+/** The facts about a kind's schema and subresources that health rules need. */
 export interface KindFacts {
-  /** The kind serves a `status` subresource. Without one its own status writes bump `generation`. */
+  /** The kind serves a `status` subresource. Without one, status writes bump `generation`. */
   readonly hasStatusSubresource: boolean;
-  /** Its schema declares `status.observedGeneration`: then an absent one means "not observed". */
+  /** Its schema declares `status.observedGeneration`, so a missing value means "not observed". */
   readonly declaresObservedGeneration: boolean;
   /** The `specReplicasPath` of its CRD, as a pointer. */
   readonly replicasPath?: string;
@@ -18,7 +18,7 @@ export interface KindFacts {
     | undefined;
 }
 
-/** What a custom resource runs. */
+/** The objects that a custom resource owns. */
 export interface OwnedResources {
   /** The workloads and pods that it owns at any depth, and the custom resources in between. */
   readonly objects: readonly JsonObject[];
@@ -27,8 +27,8 @@ export interface OwnedResources {
   /** Some kind of workload could not be listed. */
   readonly isPartial: boolean;
   /**
-   * Why the list failed. Unset for a missing permission, which waiting would not fix, so it holds
-   * nothing.
+   * Why listing them failed. Unset for a missing permission, which does not close a gate because
+   * waiting would not fix it.
    */
   readonly unreadable: string | undefined;
 }

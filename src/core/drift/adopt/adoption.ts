@@ -13,8 +13,8 @@ export interface AdoptionRequest<D extends AdoptableDrift = AdoptableDrift> {
   /** The manifests of the commit that `files` comes from. */
   readonly manifests: readonly Manifest[];
   /**
-   * The commit's regular files by repository path. It must include the files of all drifted
-   * manifests.
+   * The contents of the commit's regular files, by repository path. The files of all drifted
+   * manifests must be included.
    */
   readonly files: ReadonlyMap<string, string>;
   readonly drifts: readonly D[];
@@ -63,7 +63,7 @@ export const UNADOPTED_REASONS = [
   "tagged",
   /** The path does not identify exactly one field. */
   "unclear-path",
-  /** The value or its file is too large, or the file's parse budget is used up. */
+  /** The value or its file is too large, or the limit on parsing for the file is reached. */
   "too-large",
   /** No text edit produces exactly this change and nothing else. */
   "no-safe-edit",
@@ -81,11 +81,11 @@ export const UNADOPTED_REASONS = [
   "render-failed",
   /** The time for trial renders ran out. */
   "search-limit",
-  /** A report would mask or cut the value, so no pull request carries it. */
+  /** A report would mask or truncate the value, so it is kept out of pull requests. */
   "masked",
   /** The live value has the name or the form of a credential, or holds a value of a Secret. */
   "credential",
-  /** `reports.values` is false, so pull requests carry no edit. */
+  /** `reports.values` is false, so pull requests contain no edits. */
   "values-off",
 ] as const;
 
@@ -121,6 +121,6 @@ export interface Adoption<D extends AdoptableDrift = AdoptableDrift> {
 /** Why a drift cannot be adopted, and where its manifest is. */
 export interface Unadoptable {
   readonly reason: UnadoptedReason;
-  /** Such as `shop/web.yaml:12`. */
+  /** The file and line, such as `shop/web.yaml:12`. */
   readonly where: string;
 }

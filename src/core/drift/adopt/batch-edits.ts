@@ -18,11 +18,10 @@ import { applySplices, type Splice } from "./text/text-lines.ts";
 
 /**
  * Applies independent edits together and parses the result once. Verifying a hundred edits of a
- * large file one by one would block the agent for a minute.
+ * large file one by one would block the agent for a minute. If the batch fails, each half is tried.
+ * The caller handles single edits and edits near YAML anchors.
  *
- * If the batch fails, each half is tried. Single edits and edits near anchors are left to the
- * caller.
- * @param progress.fulfilled Receives the edits that were applied.
+ * @param progress.appliedEdits Receives the edits that were applied.
  */
 export function editInBatch(
   state: ParsedSource,
@@ -49,8 +48,8 @@ interface SplicedEdit {
 }
 
 /**
- * Returns `undefined` if the edit needs several rounds of splices, or touches text that an anchor
- * shares.
+ * Computes the text replacements for an edit. Returns `undefined` if they overlap, or touch text
+ * that a YAML anchor shares.
  */
 function splicedEditOf(open: OpenText, edit: DocumentEdit): SplicedEdit | undefined {
   const document = open.documents[edit.document];

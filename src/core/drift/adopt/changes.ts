@@ -31,8 +31,8 @@ export interface DocumentEdit extends FieldEdit {
 }
 
 /**
- * Drops the check against the old value in Git. It is valid only for the original text, which other
- * edits then change.
+ * Drops the edit's check against the old value in Git. That check is valid only before other edits
+ * have changed the text.
  */
 export function withoutBaseline<Each extends FieldEdit>(edit: Each): Each {
   return { ...edit, desired: undefined, isAddition: false };
@@ -56,7 +56,10 @@ export function findChange(
     : changeMissing(found, steps, edit);
 }
 
-/** A null can become either a map or a list. */
+/**
+ * Whether a value has the right type to contain the path element. A null can become a map or a
+ * list.
+ */
 function canContain(container: Json, element: PathElement): boolean {
   if (container === null) return true;
   return element.kind === "field" ? isJsonObject(container) : isJsonList(container);
@@ -116,7 +119,7 @@ function changeMissing(
     : { kind: "set", steps: [...steps, element.name], value: member };
 }
 
-/** Wraps a value in the maps and lists that its path goes through. */
+/** Wraps a value in the maps and lists of its path: `/a/b` gives `{a: {b: value}}`. */
 export function nest(path: FieldPath, live: Json): Json | undefined {
   const [element, ...rest] = path;
   if (element === undefined) return live;

@@ -24,7 +24,7 @@ interface LocatedEdit {
 /** The outcome of an edit, and the line that it affects in the new text. */
 interface FileOutcome {
   readonly outcome: EditedFile["outcomes"][number];
-  /** 1-based. */
+  /** The 1-based line number. */
   readonly line: number;
 }
 
@@ -90,7 +90,7 @@ function editEach(
   });
 }
 
-/** Line numbers in the result are relative to the part. */
+/** Applies edits to one part of a file. Line numbers in the result are relative to the part. */
 function editPart(
   path: string,
   part: TextPart & { readonly manifests: ParsedTextFile["manifests"] | undefined },
@@ -103,14 +103,14 @@ function editPart(
   if (open === undefined || manifests === undefined) {
     return { text, outcomes: new Map(edits.map((edit) => [edit, UNSAFE])) };
   }
-  const located = edits.flatMap((each): (DocumentEdit & { readonly each: LocatedEdit })[] => {
-    const { line, column } = each.location;
+  const located = edits.flatMap((request) => {
+    const { line, column } = request.location;
     const position = locateManifest(open, { line: line - linesBefore, column });
-    return position === undefined ? [] : [{ ...each.edit, ...position, each }];
+    return position === undefined ? [] : [{ ...request.edit, ...position, request }];
   });
   const edited = editFile({ path, open, manifests }, located, budget);
   const outcomes = located.map((edit, index): [LocatedEdit, FileOutcome] => [
-    edit.each,
+    edit.request,
     {
       outcome: edited.outcomes[index] ?? "no-safe-edit",
       line: edited.open.lineAt(offsetOfEdit(edited.open, edit)),
@@ -121,9 +121,9 @@ function editPart(
 
 const UNSAFE: FileOutcome = { outcome: "no-safe-edit", line: 1 };
 
-/** Marks an applied edit as unsafe. Other outcomes are kept. */
-function asRolledBack(byEdit: FileOutcome): FileOutcome {
-  return byEdit.outcome === "edited" ? UNSAFE : byEdit;
+/** Turns the outcome `edited` into `no-safe-edit`. Other outcomes are kept. */
+function asRolledBack(result: FileOutcome): FileOutcome {
+  return result.outcome === "edited" ? UNSAFE : result;
 }
 
 /** Whether the file still has the same objects, and all but the edited ones are unchanged. */

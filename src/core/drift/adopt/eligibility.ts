@@ -22,7 +22,7 @@ const PERMISSION_GROUPS: ReadonlySet<string> = new Set([
   "admissionregistration.k8s.io",
 ]);
 
-/** What is known about a drift before any file is read. */
+/** The inputs for checking a drift before any file is read. */
 interface UnadoptableInput {
   /** `undefined` if Git has no such object. */
   readonly manifest: Manifest | undefined;
@@ -31,8 +31,8 @@ interface UnadoptableInput {
 }
 
 /**
- * Why a drift cannot be adopted, as far as that is known without reading files. `undefined` means
- * that it depends on the files.
+ * Why a drift cannot be adopted, without reading any file. `undefined` means that the answer
+ * depends on the files.
  */
 export function findUnadoptable(
   drift: AdoptableDrift,
@@ -52,7 +52,10 @@ export function isBuilt({ location: place, rendering }: Manifest): boolean {
   return KUSTOMIZATION_FILE.test(place.file) || rendering?.isBuilt === true;
 }
 
-/** Whether a field is, contains or is inside a substituted or generated field. */
+/**
+ * Returns a reason if the field overlaps a field that is substituted from a variable (`rendered`)
+ * or that a template generates.
+ */
 export function findComputed(
   { body, rendering }: Manifest,
   pointer: string,
@@ -81,8 +84,8 @@ interface ClassifiedDrifts<D extends AdoptableDrift> {
 }
 
 /**
- * Groups drifts by how they can be adopted. `findPrivate` returns the reason why a drift's values
- * must stay out of Git.
+ * Groups drifts by how they can be adopted. `findPrivateReason` returns the reason why a drift's
+ * values must stay out of Git.
  */
 export function classifyDrifts<D extends AdoptableDrift>(
   drifts: readonly D[],
@@ -134,7 +137,7 @@ function reasonOfPath(
   return pathHasControlKey(path) || changesControlKeys(live, desired) ? "control-key" : undefined;
 }
 
-/** JSON parsing rounds numbers beyond 2^53, so the exact live value is unknown. */
+/** Whether a value contains a number beyond 2^53, which JSON parsing may have rounded. */
 function mayLosePrecision(value: Json): boolean {
   if (typeof value === "number") return Math.abs(value) > Number.MAX_SAFE_INTEGER;
   if (isJsonList(value)) return value.some(mayLosePrecision);

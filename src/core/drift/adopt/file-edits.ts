@@ -59,8 +59,8 @@ export function editFile(
 }
 
 /**
- * Applies the independent edits in one batch. Edits near anchors are left, because one may also
- * perform another.
+ * Applies the independent edits in one batch. Edits near YAML anchors are skipped, because one of
+ * them may change the field of another.
  */
 function editIndependent(
   state: ParsedSource,
@@ -92,7 +92,7 @@ function isRetryable(outcome: Outcome | undefined): boolean {
   return RETRYABLE.has(outcome);
 }
 
-/** Why an edit cannot be applied to the original text. */
+/** Why an edit cannot be applied to the original text, or `undefined` if it can be tried. */
 function findInitialObstacle(open: OpenText, edit: DocumentEdit): Outcome | undefined {
   const value = open.documents[edit.document]?.value;
   const change = value === undefined ? "no-manifest" : findChange(value, edit.at, edit);

@@ -5,14 +5,13 @@ import { objectKey } from "../../model/object/object-id.ts";
 import { type OpenText, openText } from "./text/document.ts";
 
 /**
- * The characters that may still be parsed. Parsing to verify edits takes most of an adoption's
- * time.
+ * How many more characters may be parsed. Parsing to verify edits takes most of an adoption's time.
  */
 export interface ParseBudget {
   remaining: number;
 }
 
-/** The characters that may be parsed for one file, which takes a few seconds at most. */
+/** The most characters to parse for one file. Parsing that many takes a few seconds. */
 export const PARSE_BUDGET_MAX = 8 * 1024 * 1024;
 
 /** A text with its YAML documents and manifests. */
@@ -22,15 +21,15 @@ export interface ParsedSource {
   readonly manifests: readonly ParsedManifest[];
 }
 
-/** Calls `openText` and charges the budget. */
+/** Calls `parseEditableText`, and subtracts the text's length from the budget. */
 export function openWithBudget(text: string, budget: ParseBudget): OpenText | undefined {
   budget.remaining -= text.length;
   return openText(text);
 }
 
 /**
- * Parses the manifests of a text and charges the budget. Returns `undefined` if the text is
- * invalid.
+ * Parses the manifests of a text, and subtracts its length from the budget. Returns `undefined` if
+ * the text is invalid.
  */
 export function readManifests(
   path: string,

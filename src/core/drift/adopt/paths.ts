@@ -42,7 +42,10 @@ function stepOf(container: Json, element: PathElement): Step | undefined {
   return Object.hasOwn(container, element.name) ? element.name : undefined;
 }
 
-/** In a list, a numeric field name is an index. */
+/**
+ * The index of the list item that a path element addresses. A numeric field name counts as an
+ * index.
+ */
 function indexOf(list: readonly Json[], element: PathElement): number | undefined {
   const isNumber = element.kind === "field" && /^\d{1,9}$/.test(element.name);
   const read = isNumber ? ({ kind: "index", index: Number(element.name) } as const) : element;
@@ -83,7 +86,10 @@ export function pathHasControlKey(path: FieldPath): boolean {
   return path.some((element) => element.kind === "field" && isNeverAdopted(element.name));
 }
 
-/** Whether adopting a live value would add, remove or change such a label or annotation in Git. */
+/**
+ * Whether adopting a live value would add, remove or change a label or annotation that controls
+ * Lockstep.
+ */
 export function changesControlKeys(live: Json | undefined, desired: Json | undefined): boolean {
   const [after, before] = [live, desired].map((value) => controlMembers(value ?? null));
   return !isJsonEqual(after, before) || (after ?? []).some(([name]) => isControlKey(name));

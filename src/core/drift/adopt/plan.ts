@@ -114,19 +114,19 @@ function editDriftsInFile<D extends AdoptableDrift>(
 ): { readonly text: string; readonly results: readonly (AdoptedDrift<D> | UnadoptedDrift<D>)[] } {
   const byName = groupBy(original.manifests, ({ id }) => nameOf(id));
   const located = driftEdits.map((each) => ({
-    each,
+    ...each,
     location: locationOf(each.manifest.id, byName),
   }));
-  const edits = located.flatMap(({ each: { edit }, location: place }) =>
-    place === undefined ? [] : [{ edit, location: place }],
+  const edits = located.flatMap(({ edit, location }) =>
+    location === undefined ? [] : [{ edit, location }],
   );
   const allowance = Math.min(PARSE_BUDGET_MAX, shared?.remaining ?? PARSE_BUDGET_MAX);
   const budget = { remaining: allowance };
   const { text, outcomes } = editParts(file, original, { edits, budget });
   if (shared !== undefined) shared.remaining -= allowance - budget.remaining;
   const unresolved = [...outcomes];
-  const results = located.map(({ each, location: place }) => {
-    const result = place === undefined ? undefined : unresolved.shift();
+  const results = located.map((each) => {
+    const result = each.location === undefined ? undefined : unresolved.shift();
     if (result === undefined) return refuse(each, "no-manifest");
     const { outcome, line } = result;
     return outcome === "edited"
@@ -136,7 +136,10 @@ function editDriftsInFile<D extends AdoptableDrift>(
   return { text, results };
 }
 
-/** Returns `undefined` unless the file has exactly one matching object. */
+/**
+ * The position of an object's manifest in a file. Returns `undefined` unless exactly one manifest
+ * matches.
+ */
 function locationOf(
   id: ObjectId,
   byName: ReadonlyMap<ObjectKey, readonly ParsedManifest[]>,
@@ -149,7 +152,7 @@ function nameOf(id: ObjectId): ObjectKey {
   return objectKey({ ...id, namespace: "" });
 }
 
-/** A manifest may omit its namespace. */
+/** Whether a manifest's id matches an object's. The manifest may omit its namespace. */
 function matchesId(written: ObjectId, id: ObjectId): boolean {
   const namespace = written.namespace === "" ? id.namespace : written.namespace;
   return objectKey({ ...written, namespace }) === objectKey(id);

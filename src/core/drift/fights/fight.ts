@@ -3,7 +3,7 @@ export interface FightRules {
   /** The number of reverts of one path per window that run without delay. */
   readonly budget: number;
   readonly windowMs: number;
-  /** What happens to a path whose budget is spent. */
+  /** Whether reverts of a path slow down or stop once its budget is used up. */
   readonly onBudget: "slow" | "stop";
 }
 
@@ -15,9 +15,9 @@ export interface FightClock {
 
 /** A path that other managers changed and that a revert would restore. */
 export interface ForeignChange {
-  /** As in `Drift`. It is empty for a deleted object. */
+  /** The same as `Drift.path`. Empty for a deleted object. */
   readonly path: string;
-  /** The managers that made the change, as far as they are known. */
+  /** The managers that made the change, if known. */
   readonly managers: readonly string[];
   /** Reverts of this path may slow down but never stop. See `isNeverStopped`. */
   readonly isNeverStopped: boolean;
@@ -50,7 +50,10 @@ export interface Fight {
 
 /** The fights of one object. */
 export interface ObjectFights {
-  /** Counts every revert of the object once, regardless of paths and managers. */
+  /**
+   * The history of the object as a whole. It counts each revert once, whatever the paths and
+   * managers.
+   */
   readonly whole: Fight | undefined;
   readonly paths: ReadonlyMap<string, Fight>;
 }
@@ -61,16 +64,16 @@ export const NO_FIGHTS: ObjectFights = { whole: undefined, paths: new Map() };
 const PATHS_PER_OBJECT = 4;
 
 /**
- * The rules for a whole object. They only slow reverts down, so that an uncontested path is never
- * abandoned.
+ * The rules for a whole object. They slow reverts down but never stop them, because that would also
+ * stop reverts of uncontested paths.
  */
 export function objectRules(rules: FightRules): FightRules {
   return { ...rules, budget: rules.budget * PATHS_PER_OBJECT, onBudget: "slow" };
 }
 
 /**
- * The map key for a path. A set item is part of its path and may be long, so long paths with the
- * same prefix share a key.
+ * The map key for a path. The path of a set item contains its value and may be long, so the key is
+ * truncated.
  */
 export function fightPath(path: string): string {
   return path.length > PATH_LENGTH_MAX ? path.slice(0, PATH_LENGTH_MAX) : path;
@@ -84,7 +87,9 @@ const PATH_LENGTH_MAX = 300;
  */
 const SLOWDOWN_FRACTIONS = [1 / 10, 1 / 5, 1 / 2] as const;
 
-/** Whether the budget has run out and no quiet window has passed since. */
+/**
+ * Whether the budget has run out, and the path has not stayed unchanged for a whole window since.
+ */
 export function isContested(
   fight: Fight | undefined,
   at: FightClock,
@@ -118,8 +123,8 @@ export interface RevertTime {
    */
   readonly stopped: ReadonlySet<string>;
   /**
-   * Epoch milliseconds. A time that has passed means now. `undefined` if there are no changes, or
-   * all are stopped.
+   * The time of the next revert in epoch milliseconds, which may be in the past. `undefined` if
+   * there are no changes, or all are stopped.
    */
   readonly atMs: number | undefined;
 }
@@ -133,23 +138,18 @@ export function chooseRevertTime(
   foreignChanges: readonly ForeignChange[],
   at: FightClock,
 ): RevertTime {
-  const whole = dueTimeOf(fights.whole, { ...at, rules: objectRules(at.rules) });
-  const candidates = foreignChanges.map((change) => {
-    const own = dueTimeOf(fights.paths.get(fightPath(change.path)), at);
-    const isStopped = own !== undefined && at.rules.onBudget === "stop" && !change.isNeverStopped;
-    return { taking: change, own, isStopped };
-  });
-  const contested = candidates.filter(({ own }) => own !== undefined || whole !== undefined);
-  const times = candidates.flatMap(({ own, isStopped }) =>
-    isStopped ? [] : [Math.max(own ?? at.nowMs, whole ?? at.nowMs)],
-  );
-  return {
-    contested: new Set(contested.map(({ taking: change }) => change.path)),
-    stopped: new Set(
-      candidates.flatMap(({ taking: change, isStopped }) => (isStopped ? [change.path] : [])),
-    ),
-    atMs: times.length === 0 ? undefined : Math.min(...times),
-  };
+  const objectDueMs = dueTimeOf(fights.whole, { ...at, rules: objectRules(at.rules) });
+  const contested = new Set<string>();
+  const stopped = new Set<string>();
+  const times: number[] = [];
+  for (const { path, isNeverStopped } of foreignChanges) {
+    const pathDueMs = dueTimeOf(fights.paths.get(fightPath(path)), at);
+    if (pathDueMs !== undefined || objectDueMs !== undefined) contested.add(path);
+    const isStopped = pathDueMs !== undefined && at.rules.onBudget === "stop" && !isNeverStopped;
+    if (isStopped) stopped.add(path);
+    else times.push(Math.max(pathDueMs ?? at.nowMs, objectDueMs ?? at.nowMs));
+  }
+  return { contested, stopped, atMs: times.length === 0 ? undefined : Math.min(...times) };
 }
 
 /** When a contested path is due for a revert. Returns `undefined` if it is not contested. */

@@ -51,7 +51,11 @@ function clampToNow(fight: Fight, nowMs: number): Fight {
   };
 }
 
-/** @param managers The managers that changed the path, or `undefined` if it matches Git. */
+/**
+ * Updates a fight with the result of one check.
+ *
+ * @param managers The managers that changed the path, or `undefined` if it matches Git.
+ */
 function observeFight(
   known: Fight,
   managers: readonly string[] | undefined,
@@ -96,7 +100,10 @@ export function recordReverts(
   return { whole, paths: new Map([...paths].slice(-PATHS_MAX)) };
 }
 
-/** A single revert followed by a quiet window is not a fight, and is forgotten. */
+/**
+ * Whether to keep a path's history. A single revert followed by a window without changes is
+ * dropped.
+ */
 function isWorthKeeping(fight: Fight, at: FightClock): boolean {
   return fight.count > 1 || !isQuiet(fight, at);
 }
@@ -121,7 +128,7 @@ function countRevert(
   };
 }
 
-/** Charges one revert to the budget, which resets after a quiet window. */
+/** Counts one revert against the budget, which resets after a window without changes. */
 function spendBudget(
   before: Fight | undefined,
   at: FightClock,
@@ -140,7 +147,10 @@ function spendBudget(
     : { recentMs: [], slowed: 0 };
 }
 
-/** Keeps the first manager, so that a fight is always reported under the same name. */
+/**
+ * Adds new managers, up to the limit. The first one is always kept, so that a fight is always
+ * reported under the same name.
+ */
 function joinManagers(known: readonly string[], seen: readonly string[]): readonly string[] {
   const fresh = [...new Set(seen)].filter((each) => !known.includes(each));
   if (fresh.length === 0) return known;

@@ -7,15 +7,15 @@ import {
   objectRules,
 } from "./fight.ts";
 
-/** A path that was changed again after a revert. */
+/** The status of a path that was changed again after a revert. */
 export interface ListedFight extends Pick<Fight, "managers" | "count" | "firstMs" | "lastMs"> {
-  /** It is empty if the object was deleted, or if the budget of the whole object ran out. */
+  /** Empty if the object was deleted, or if the budget of the whole object ran out. */
   readonly path: string;
   readonly isContested: boolean;
   readonly state: FightState;
   /** Why Lockstep no longer enforces the path, or `undefined` if it does. */
   readonly left: string | undefined;
-  /** Reverts have stopped until the path has been quiet for a window. */
+  /** Reverts have stopped until the path stays unchanged for a window. */
   readonly isStopped: boolean;
   /**
    * The next revert in epoch milliseconds. `undefined` if the path matches Git or reverts are
@@ -30,9 +30,11 @@ export interface ListedFight extends Pick<Fight, "managers" | "count" | "firstMs
 }
 
 /**
+ * The state of a fight, as published in the status.
+ *
  * - `in-budget`: reverted without delay.
- * - `contested`: reverted with a delay.
- * - `stopped`: not reverted until it has been quiet for a window.
+ * - `contested`: the budget ran out, so reverts are delayed.
+ * - `stopped`: not reverted until the path stays unchanged for a window.
  * - `quiet`: was contested, and has not changed since.
  * - `again`: was contested, and is now within a new budget.
  * - `left`: no longer enforced.
@@ -88,9 +90,9 @@ interface FightAtPath {
 function listFight(entry: FightAtPath, at: SummaryOptions): ListedFight {
   const { path, fight } = entry;
   const { managers, count, firstMs, lastMs } = fight;
-  const common = { path, managers, count, firstMs, lastMs, left: undefined };
-  const left = at.unenforced?.get("") ?? at.unenforced?.get(path);
-  if (left !== undefined) return { ...common, ...NOT_CONTESTED, state: "left", left };
+  const unenforcedReason = at.unenforced?.get("") ?? at.unenforced?.get(path);
+  const common = { path, managers, count, firstMs, lastMs, left: unenforcedReason };
+  if (unenforcedReason !== undefined) return { ...common, ...NOT_CONTESTED, state: "left" };
   if (!isContested(fight, at)) {
     return { ...common, ...NOT_CONTESTED, state: uncontestedState(fight) };
   }

@@ -51,51 +51,52 @@ interface Removal {
  * Finds the co-owners of the paths that Git removes (`findRemovedPaths`), including what they own
  * below those paths.
  *
- * Containers that would be left empty (`findEmptiedContainers`) are taken even from an allowed
+ * Containers that would become empty (`findEmptiedContainers`) are transferred even from an allowed
  * manager, if it owns nothing inside them. A list item is removed with all its fields unless an
  * allowed manager owns the item itself.
  */
 export function findCoOwners(input: Removal): CoOwners {
   const { removed, emptyContainers, rules } = input;
   if (isEmptySet(removed) && isEmptySet(emptyContainers)) return NO_CO_OWNERS;
-  const within = input.entries
-    .filter((entry) => managerRoleOf(entry, rules) !== "own")
-    .map((entry) => ({
-      entry,
-      paths: filterSet(
-        entry.fields,
-        (path) => isWithin(removed, path) || hasPath(emptyContainers, path),
-      ),
-    }));
-  const retained = unionAll(
+  const allowedPaths = unionAll(
     input.entries
       .filter((entry) => managerRoleOf(entry, rules) === "other")
       .map((entry) => filterSet(entry.fields, (path) => mayKeepPath(entry, path, input))),
   );
-  const moves = within.map(({ entry, paths }) => ({
+  const coOwners = input.entries
+    .filter((entry) => managerRoleOf(entry, rules) !== "own")
+    .map((entry) => ({ entry, ...splitAffectedPaths(entry, allowedPaths, input) }));
+  const keptByAny = unionAll(coOwners.map(({ keptPaths }) => keptPaths));
+  const moves = coOwners.map(({ entry, movedPaths }) => ({ entry, paths: movedPaths }));
+  const stays = coOwners.map(({ entry, keptPaths }) => ({
     entry,
-    paths: filterSet(
-      paths,
-      (path) =>
-        !isSharedContainer(retained, path) &&
-        (ownsOnlyContainer(entry, emptyContainers, path) || !mayKeepPath(entry, path, input)),
-    ),
+    paths: filterSet(keptPaths, (path) => !isRemovedWithItem({ removed, keptByAny }, path)),
   }));
-  const held = within.map((each, index) =>
-    filterSet(differenceSets(each.paths, moves[index]?.paths ?? EMPTY_SET), (path) =>
-      isWithin(removed, path),
-    ),
-  );
-  const heldByAny = unionAll(held);
-  const stays = within.map(({ entry }, index) => ({
-    entry,
-    paths: filterSet(
-      held[index] ?? EMPTY_SET,
-      (path) => !isRemovedWithItem({ removed, heldByAny }, path),
-    ),
-  }));
-  const releases = filterSet(removed, (path) => isSharedContainer(retained, path));
+  const releases = filterSet(removed, (path) => isSharedContainer(allowedPaths, path));
   return { moves: moves.filter(hasPaths), stays: stays.filter(hasPaths), releases };
+}
+
+/** Splits an entry's paths in the removed fields into those to transfer and those that it keeps. */
+function splitAffectedPaths(
+  entry: ManagerEntry,
+  allowedPaths: FieldSet,
+  input: Removal,
+): { readonly movedPaths: FieldSet; readonly keptPaths: FieldSet } {
+  const { removed, emptyContainers } = input;
+  const affectedPaths = filterSet(
+    entry.fields,
+    (path) => isWithin(removed, path) || hasPath(emptyContainers, path),
+  );
+  const movedPaths = filterSet(
+    affectedPaths,
+    (path) =>
+      !isSharedContainer(allowedPaths, path) &&
+      (ownsOnlyContainer(entry, emptyContainers, path) || !mayKeepPath(entry, path, input)),
+  );
+  const keptPaths = filterSet(differenceSets(affectedPaths, movedPaths), (path) =>
+    isWithin(removed, path),
+  );
+  return { movedPaths, keptPaths };
 }
 
 const NO_CO_OWNERS: CoOwners = { moves: [], stays: [], releases: EMPTY_SET };
@@ -109,7 +110,7 @@ function mayKeepPath(
   path: FieldPath,
   { id, rules, removed, object }: Removal,
 ): boolean {
-  if (managerRoleOf(entry, rules) === "apart" || isScaledByAutoscaler(entry)) return true;
+  if (managerRoleOf(entry, rules) === "subresource" || isScaledByAutoscaler(entry)) return true;
   if (isAllowed(entry, { id, path: formatPath(path), git: object?.git }, rules)) return true;
   // A controller keeps what it added, but not what Git had set and now drops.
   if (object === undefined || hasPath(removed, path)) return false;
@@ -147,13 +148,13 @@ function isWithin(set: FieldSet, path: FieldPath): boolean {
 
 /** Whether the path is inside a removed list item that no allowed manager owns. */
 function isRemovedWithItem(
-  sets: { readonly removed: FieldSet; readonly heldByAny: FieldSet },
+  sets: { readonly removed: FieldSet; readonly keptByAny: FieldSet },
   path: FieldPath,
 ): boolean {
   return path.some((element, index) => {
     const prefix = path.slice(0, index + 1);
     return (
-      element.kind === "key" && hasPath(sets.removed, prefix) && !hasPath(sets.heldByAny, prefix)
+      element.kind === "key" && hasPath(sets.removed, prefix) && !hasPath(sets.keptByAny, prefix)
     );
   });
 }

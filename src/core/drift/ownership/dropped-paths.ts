@@ -38,8 +38,8 @@ function containersOf(set: FieldSet, prefix: FieldPath): readonly FieldPath[] {
 }
 
 /**
- * Whether the path lies in a section, such as `spec.backup`, that a commit removes as a whole. A controller's defaults
- * would otherwise keep the section, and the feature that it turns on, alive.
+ * Whether the path is in a section, such as `spec.backup`, that a commit removes as a whole. A
+ * controller's defaults in it must go too, or the feature would stay enabled.
  */
 export function isInDroppedSection(
   path: FieldPath,
@@ -56,8 +56,9 @@ export function isInDroppedSection(
 /**
  * The last applied paths that other managers own. Lockstep may not own them at all, if another
  * manager changed a value and changed it back. Writes through `scale` are excluded, because
- * replicas that Git omits are left to others.
- * @param isExempt Whether a path must never be taken from its owner.
+ * Lockstep does not manage replicas that Git omits.
+ *
+ * @param isExempt Whether a path must never be transferred from its owner.
  */
 export function findPathsOwnedByOthers(
   entries: readonly ManagerEntry[],

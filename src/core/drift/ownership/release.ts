@@ -30,7 +30,10 @@ export function planObjectRelease(input: ReleaseInput): readonly Operation[] {
   return [...operations, { op: "replace", path: "/metadata/resourceVersion", value }];
 }
 
-/** Annotations on the pod template are kept, because removing them would restart the pods. */
+/**
+ * Removes Lockstep's labels and annotations. Those on the pod template are kept, because removing
+ * them would restart the pods.
+ */
 function removeControlKeys(live: JsonObject): readonly Operation[] {
   return [
     ...keysOf(live, "labels").filter(isOurLabel).map(metadataPointer("labels")),
@@ -60,8 +63,8 @@ function metadataPointer(field: "labels" | "annotations"): (key: string) => stri
 }
 
 /**
- * Works on the raw entries, so that Lockstep's entry is removed even if its fields cannot be
- * parsed.
+ * Replaces Lockstep's entries with the release marker. It works on the raw entries, so that one
+ * with unparsable fields is removed too.
  */
 function removeOwnEntries({ live, managers, time }: ReleaseInput): readonly Operation[] {
   const list = listAt(live, "metadata", "managedFields");

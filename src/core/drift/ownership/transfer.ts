@@ -32,7 +32,7 @@ import { resolvePath } from "./fields/resolution.ts";
 import { isOfMainResource } from "./rules/allow-rules.ts";
 import { isDeployTool } from "./rules/field-managers.ts";
 
-/** Paths to transfer from another entry to Lockstep's. */
+/** Paths to transfer from another `managedFields` entry to Lockstep's. */
 export interface Move {
   readonly entry: ManagerEntry;
   readonly paths: FieldSet;
@@ -52,7 +52,10 @@ interface TransferInput {
   readonly claims?: FieldSet;
   /** Paths to remove from Lockstep's entry, so that an apply that omits them keeps their values. */
   readonly releases?: FieldSet;
-  /** The object at each entry's API version. Without it, entries of other versions are skipped. */
+  /**
+   * The object at each entry's API version. If this is omitted, entries of other versions are
+   * skipped.
+   */
   readonly byVersion?: ObjectByVersion;
 }
 
@@ -107,9 +110,11 @@ function partitionMoves(
   const present = new Set(entries.map(identityOf));
   const rebased = input.moves.map((move) => {
     const { entry } = move;
-    const isSubresource = !isOfMainResource(entry);
+
     const isMovable =
-      !isSubresource && !isOwnEntry(entry, input.manager) && present.has(identityOf(entry));
+      isOfMainResource(entry) &&
+      !isOwnEntry(entry, input.manager) &&
+      present.has(identityOf(entry));
     return { move, paths: isMovable ? rebasePaths(entry, move.paths, to) : EMPTY_SET };
   });
   return [
@@ -121,8 +126,9 @@ function partitionMoves(
 }
 
 /**
- * To apply a custom resource, the server converts it to the version of Lockstep's entry, and fails if that version lacks a
- * field of the new one. So the entry moves to the applied version first, provided that all its paths exist there.
+ * The API version for Lockstep's entry. To apply a custom resource, the server converts it to the
+ * entry's version, and fails if that version lacks an applied field. So the entry switches to the
+ * applied version, provided that all its paths exist there.
  */
 function versionOfOwn(own: ManagerEntry | undefined, { apiVersion, live }: TransferInput): string {
   if (own === undefined || own.apiVersion === apiVersion) return apiVersion;
@@ -155,7 +161,7 @@ function updatedOwnEntry(
   };
 }
 
-/** An entry before and after the transfer. `changed` is `undefined` if the entry is removed. */
+/** An entry before and after the transfer. `after` is `undefined` if the entry is removed. */
 interface EntryChange {
   readonly raw: JsonObject | undefined;
   readonly changed: JsonObject | undefined;
@@ -233,11 +239,12 @@ export function rebasePaths(
   const target = to.byVersion.get(to.apiVersion);
   if (source === undefined || target === undefined) return EMPTY_SET;
   return filterSet(paths, (path) => {
-    const [skipped, right] = [resolvePath(source, path), resolvePath(target, path)];
-    if (skipped.kind === "missing" || right.kind === "missing") return false;
+    const inSource = resolvePath(source, path);
+    const inTarget = resolvePath(target, path);
+    if (inSource.kind === "missing" || inTarget.kind === "missing") return false;
     const node = nodeAt(entry.fields, path);
     // A container need only exist, because its children are checked separately.
     const isContainer = node !== undefined && !isLeaf(node);
-    return isContainer || isJsonEqual(skipped.value, right.value);
+    return isContainer || isJsonEqual(inSource.value, inTarget.value);
   });
 }

@@ -10,8 +10,8 @@ import { followPath } from "../adopt/paths.ts";
 import { parsePath } from "../ownership/fields/path.ts";
 
 /**
- * Shorter values would match by chance. The fields that they are substituted into are still
- * recognized by path.
+ * The shortest variable value that is searched for. Shorter ones would match by chance, and their
+ * fields are still recognized by path.
  */
 const VARIABLE_LENGTH_MIN = 4;
 const HIDDEN = "(hidden)";
@@ -30,7 +30,10 @@ export class PrivateValues {
     this.#variables = variables.filter(({ length }) => length >= VARIABLE_LENGTH_MIN);
   }
 
-  /** Why a drift's values are private. People also paste such values into other fields and objects. */
+  /**
+   * Why a drift's values must stay out of Git, or `undefined` if they need not. It searches by
+   * value too, because users paste private values into other fields and objects.
+   */
   find({ id, path, live, desired }: Omit<AdoptableDrift, "class">): UnadoptedReason | undefined {
     const texts = textsOf([live ?? null, desired ?? null]);
     if (texts.some((text) => this.#secrets.mask(text) !== text)) return "encrypted";
@@ -53,7 +56,10 @@ export class PrivateValues {
       : hideValues(drift);
   }
 
-  /** Blockers quote versions, which may come from variables. */
+  /**
+   * Hides variable values in a status's blockers, which quote versions that may come from
+   * variables.
+   */
   hideInBlockers(status: StackStatus): StackStatus {
     if (this.#variables.length === 0) return status;
     const hidden = this.#statuses.get(status) ?? mapBlockers(status, (text) => this.#hide(text));
@@ -74,7 +80,7 @@ export function hideValues<Entry extends DriftStatus>(drift: Entry): Entry {
   return { ...drift, path: withoutSetItem(drift.path), desired, live };
 }
 
-/** A status whose blockers quote no version or message. */
+/** Hides every version and message in a status's blockers. */
 export function hideBlockers(status: StackStatus): StackStatus {
   return mapBlockers(status, (text) => text && HIDDEN);
 }

@@ -16,7 +16,7 @@ export interface ProposalCandidate {
   readonly unadoptable?: Unadoptable;
 }
 
-/** The values are unredacted, unless they are withheld. */
+/** A drift in a proposal. Its values are unredacted, or absent if `withheld` is set. */
 export interface ProposedDrift
   extends Pick<Drift, "id" | "class" | "path" | "desired" | "live" | "manager"> {
   /** Why its values were dropped. Such a drift is only reported, never adopted. */
@@ -32,24 +32,29 @@ export interface ProposedChange {
   readonly state: "open" | "reverted";
   /** When a pass last found it, in epoch milliseconds. */
   readonly foundAtMs: number;
-  /** The last pull request that proposed it: 0 if none did, or `OPENING`. */
+  /** The number of the last pull request that proposed it, 0 if none did, or `OPENING`. */
   readonly pullRequest: number;
   /**
    * True if a user closed that pull request without merging it. The change is not proposed again
    * until it differs.
    */
   readonly isDeclined: boolean;
-  /** The pull request that first listed it as having no edit. It opens no second one. */
+  /**
+   * The pull request that first reported it as not adoptable. No second pull request is opened for
+   * it.
+   */
   readonly reportedIn?: number;
 }
 
-/** Stands for a pull request whose creation the forge has not confirmed yet. */
+/**
+ * A placeholder for the number of a pull request whose creation the forge has not confirmed yet.
+ */
 export const OPENING = -1;
 
 /** The proposed changes of a stack, oldest first. This is plain data, so that it can be stored. */
 export type ProposalList = readonly ProposedChange[];
 
-/** Stored facts about the pull request itself. */
+/** The stored state of the stack's pull request. The field names are part of the stored format. */
 interface PullRequestNotes {
   /** The last commit that Lockstep pushed to its branch; empty if unknown. */
   readonly pushed: string;
@@ -65,7 +70,7 @@ interface PullRequestNotes {
   readonly isUnlabelled: boolean;
   /** The last pull request that Lockstep closed because it had no changes left; 0 if none. */
   readonly closed: number;
-  /** Epoch milliseconds. */
+  /** When Lockstep closed that pull request, in epoch milliseconds. */
   readonly closedAtMs: number;
   /** How many pull requests Lockstep closed in quick succession. */
   readonly ownCloses: number;
@@ -99,8 +104,8 @@ export function identityOf({ id, path, manager, live }: ProposedDrift): string {
 }
 
 /**
- * The classes in which a value differs from Git. In the others, the object is missing or only its
- * owners differ.
+ * The drift classes in which a value differs from Git. In the others, the object is missing or only
+ * its owners differ.
  */
 const CLASSES: ReadonlySet<ProposedDrift["class"]> = new Set(["changed", "added", "removed"]);
 
@@ -117,7 +122,7 @@ export function isProposable(drift: ProposedDrift): boolean {
   );
 }
 
-/** Whether a pull request may name a drift, if only without its values. */
+/** Whether a pull request may list a drift, at least without its values. */
 export function isReportable(drift: ProposedDrift): boolean {
   return (
     (drift.class === "missing" || (CLASSES.has(drift.class) && drift.path !== "")) &&
@@ -140,7 +145,7 @@ export function withholdValues(
   return { ...candidate, drift: withoutValues(drift, withheld) };
 }
 
-/** A drift that can only be reported. */
+/** Drops a drift's values, so that it can be reported but not adopted. */
 export function withoutValues(drift: ProposedDrift, withheld: UnadoptedReason): ProposedDrift {
   // The path of an item of a set list holds its value.
   const path = withoutSetItem(drift.path);

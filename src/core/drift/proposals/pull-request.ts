@@ -32,7 +32,7 @@ interface PullRequestContent {
   readonly adoption: Adoption<ProposedDrift>;
   /** The number of changes that are deferred to a later pull request. */
   readonly later: number;
-  /** Keyed by the drifts in `adoption`. */
+  /** The proposal of each drift in `adoption`. */
   readonly offers: ReadonlyMap<ProposedDrift, ProposedChange>;
   /** The location of the stack's drift report. */
   readonly report: {
@@ -65,10 +65,10 @@ export function renderPullRequest(content: PullRequestContent): RenderedPullRequ
   return { title, body, message: `${title}\n\n${lines.join("\n")}\n\n${trailer}\n` };
 }
 
-/** Reviewers see the changes first, then how to respond to them. */
+/** The body of a pull request with edits: the changes first, then how to respond to them. */
 function renderBody(content: PullRequestContent, rows: number): string {
   const { adoption, report } = content;
-  const left = adoption.refused.length;
+  const refusedCount = adoption.refused.length;
   return `${[
     renderIntro(content),
     ...markdownSection("Changes", renderTable(editedTable(content), rows)),
@@ -76,7 +76,7 @@ function renderBody(content: PullRequestContent, rows: number): string {
     ...markdownSection("What to do", [renderChoices(content)]),
     `These values come from the cluster, so review them like an untrusted contribution: never merge automatically, and let CI treat the branch as untrusted. The full drift report is ${linkTo(report)} on branch ${markdownCode(report.branch)}.`,
     ...markdownSection(
-      `Not included: ${countText(left, "more difference")}`,
+      `Not included: ${countText(refusedCount, "more difference")}`,
       renderTable(unadoptedTable(adoption), rows),
     ),
   ].join("\n\n")}\n`;
@@ -136,7 +136,10 @@ function countReverted({ adoption, offers }: PullRequestContent): number {
   return adoption.edited.filter(({ drift }) => offers.get(drift)?.state === "reverted").length;
 }
 
-/** Field paths do not wrap, so a fourth column would be cut off. */
+/**
+ * The table of adopted changes. The details share one cell, because field paths do not wrap and a
+ * fourth column would be cut off.
+ */
 function editedTable({ adoption, offers }: PullRequestContent): MarkdownTable {
   const rows = adoption.edited.map(({ drift, file, line }) =>
     markdownRow([
@@ -186,7 +189,10 @@ export interface NewestAdoption {
   readonly later: number;
 }
 
-/** Plans the edit of the newest drifts that can be adopted. @param drifts - The oldest first. */
+/**
+ * Plans the edits for the newest adoptable drifts that fit into the budget. `request.drifts` must
+ * be sorted oldest first.
+ */
 export function planNewest(
   request: AdoptionRequest<ProposedDrift>,
   { offers, bytes }: ProposalBudget,

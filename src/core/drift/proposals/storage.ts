@@ -26,12 +26,15 @@ const CLASSES = ["changed", "added", "removed", "missing", "coowned", "legacy"] 
 const STATES = ["open", "reverted"] as const;
 
 /**
- * Values are stored as JSON text, so the schema never recurses into deep nesting. Escaping can make
- * 1 KiB six times as long.
+ * A value as JSON text, so that the schema never recurses into deep nesting. Escaping can make 1
+ * KiB six times as long.
  */
 const jsonText = z.string().max(6_200).exactOptional();
 
-/** The maximum is below that of `Date`, so that adding `reports.offer` still gives a valid date. */
+/**
+ * A time in epoch milliseconds. The maximum is below that of `Date`, so that adding `reports.offer`
+ * still gives a valid date.
+ */
 const timeMs = z.number().min(0).max(8.6e15);
 
 const storedProposal = z.object({
@@ -61,7 +64,7 @@ const storedProposals = z.object({
   offers: z.array(z.unknown()),
 });
 
-/** The part of `TEXT_MAX` that is reserved for the notes and the brackets. */
+/** The part of `SERIALIZED_LENGTH_MAX` that is reserved for `notes` and the JSON brackets. */
 const NOTES_MAX = 500;
 
 /**
@@ -89,7 +92,7 @@ function rankOf({ isDeclined, pullRequest }: ProposedChange): number {
 /** How much more one pull request may propose. */
 export interface ProposalBudget {
   readonly offers: number;
-  /** Measured with `largestStoredText`. */
+  /** The remaining size, measured with `serializeAtMaxSize`. */
   readonly bytes: number;
 }
 
@@ -112,7 +115,7 @@ export function spendProposalBudget(
   };
 }
 
-/** The stored form of a drift, with the longest possible metadata. */
+/** Serializes a drift with the longest possible metadata, as an upper bound of its stored size. */
 export function largestStoredText(drift: ProposedDrift): string {
   const longest = {
     state: "reverted",

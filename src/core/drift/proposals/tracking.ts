@@ -21,7 +21,10 @@ export interface DriftScan {
   readonly nowMs: number;
 }
 
-/** `reports.people`, and `reports.offer` in milliseconds. */
+/**
+ * The settings for proposals: `reports.people`, and how long a reverted change stays proposed
+ * (`reports.offer`).
+ */
 export interface ProposalRules {
   readonly people: readonly ManagerPattern[];
   readonly proposalMs: number;
@@ -38,7 +41,7 @@ export function updateProposals(
   rules: ProposalRules,
 ): ProposalList {
   const known = new Map(proposals.map((proposal) => [identityOf(proposal.drift), proposal]));
-  const found = scan.found.flatMap((each) => toProposal(each, known, { snapshot: scan, rules }));
+  const found = scan.found.flatMap((each) => toProposal(each, known, { scan, rules }));
   const taken = new Set(found.map(fieldKey));
   const kept = proposals.filter(
     (proposal) => !taken.has(fieldKey(proposal)) && isStillProposed(proposal, scan, rules),
@@ -50,12 +53,11 @@ export function updateProposals(
 function toProposal(
   { drift, action, mode }: ProposalCandidate,
   proposals: ReadonlyMap<string, ProposedChange>,
-  { snapshot: scan, rules }: { readonly snapshot: DriftScan; readonly rules: ProposalRules },
+  { scan, rules }: { readonly scan: DriftScan; readonly rules: ProposalRules },
 ): readonly ProposedChange[] {
   const state = stateOf(action, mode);
   if (state === undefined) return [];
-  // Reverted changes of controllers are not proposed. Only a user may have meant the change to
-  // stay.
+  // Reverted changes are proposed only if a person made them, not a controller.
   const isPerson = isPersonLike(drift.manager, rules.people);
   if ((state === "reverted" || action === "contested") && !isPerson) return [];
   const { id, path, desired, live, manager, withheld } = drift;
@@ -80,7 +82,10 @@ function toProposal(
   ];
 }
 
-/** Drift that is ignored, skipped or allowed by `create-only` is not proposed. */
+/**
+ * The state of a drift's proposal. Returns `undefined` for drift that is ignored, skipped or
+ * allowed by `create-only`, which is not proposed.
+ */
 function stateOf(
   action: ProposalCandidate["action"],
   mode: ProposalCandidate["mode"],
@@ -110,7 +115,7 @@ function fieldKey({ drift }: ProposedChange): string {
   return `${objectKey(drift.id)} ${drift.path}`;
 }
 
-/** Ignores `foundAtMs` of open drift, which changes on every pass. */
+/** Whether two lists are equal, ignoring `foundAtMs` of open drift, which changes on every pass. */
 function isSameList(proposals: ProposalList, next: ProposalList): boolean {
   return (
     proposals.length === next.length &&
@@ -143,7 +148,7 @@ interface ObservedPullRequest {
  * Records the state of the pull request. Closing it without a merge declines its changes, and
  * reopening it undoes that. Lockstep itself closes only pull requests that have no changes left.
  *
- * @param synced The synced branch. Changes that were merged into another branch count as declined.
+ * @param syncedBranch Changes that were merged into any other branch count as declined.
  */
 export function applyPullRequestState(
   proposals: ProposalList,
@@ -167,9 +172,10 @@ export function setOpenedNumber(proposals: ProposalList, number: number): Propos
 }
 
 /**
- * Records which changes a pull request contains. Its number is `OPENING` before it is created.
+ * Records which changes a pull request contains, and unassigns those that it no longer does.
  *
- * @param proposed The `identityOf` each change. Changes that it contained before are unassigned.
+ * @param number `OPENING` before the pull request is created.
+ * @param proposed The `driftIdentity` of each change.
  */
 export function assignPullRequest(
   proposals: ProposalList,
@@ -184,7 +190,11 @@ export function assignPullRequest(
   });
 }
 
-/** Notes which pull request listed drifts that have no edit. @param reported `identityOf` each. */
+/**
+ * Records which pull request reported drifts that cannot be adopted.
+ *
+ * @param reported The `driftIdentity` of each drift.
+ */
 export function markReported(
   proposals: ProposalList,
   number: number,

@@ -39,7 +39,7 @@ export const AUTOSCALERS = {
   keda: { group: "keda.sh", kind: "ScaledObject" },
 } as const;
 
-/** An autoscaler that uses the scale subresource, or one with policies. */
+/** An autoscaler: only its key if it uses the scale subresource, and otherwise its policies too. */
 export type Scaler = ObjectKey | (ScalingPolicies & { readonly key: ObjectKey });
 
 /** Workloads that have replicas whether or not Git sets them. */
@@ -106,7 +106,10 @@ export function indexAutoscalers(
   return index;
 }
 
-/** A ScaledObject's target defaults to an `apps/v1` Deployment. */
+/**
+ * The key of the object that an autoscaler scales. A ScaledObject's target defaults to an `apps/v1`
+ * Deployment.
+ */
 function findScaleTarget(body: JsonObject): ObjectKey | undefined {
   const id = idOf(body);
   if (!usesScale(id)) return undefined;
@@ -177,7 +180,10 @@ function itemsOf(
   }));
 }
 
-/** An item without the field matches every policy, because assuming that it is scaled cannot remove replicas. */
+/**
+ * Whether a policy applies to an item. An item without the matched field matches every policy,
+ * because wrongly treating it as autoscaled cannot remove replicas.
+ */
 function appliesTo(policy: Json, item: Json, { match }: AutoscalerEntry): boolean {
   if (match === undefined) return true;
   const value = match.item.map((field) => read(item, field)).find((each) => each !== undefined);

@@ -45,7 +45,7 @@ export interface UnmanagedPathInputs {
  */
 interface AtomicAncestor {
   readonly rule: string;
-  /** From `formatPath`. */
+  /** The atomic field's path, as `formatPath` writes it. */
   readonly location: string;
   /**
    * The field is a list whose items can be matched by name, so the live value can be copied
@@ -57,7 +57,7 @@ interface AtomicAncestor {
 export interface UnmanagedPaths {
   readonly paths: readonly UnmanagedPath[];
   readonly atomic: readonly AtomicAncestor[];
-  /** Autoscaled paths that `ownership.strict` reverts. */
+  /** Autoscaled paths that are reverted anyway because of `ownership.strict`. */
   readonly overruled?: readonly UnmanagedPath[];
 }
 
@@ -164,13 +164,13 @@ function findScaled(
 }
 
 /**
- * A rule with a manager covers only the exact paths that the manager owns. Other matching paths
- * stay managed.
+ * The paths that an ignore rule covers. A rule with a manager covers only the exact paths that the
+ * manager owns.
  */
 function ignoredBy(rule: IgnoreRule, entries: readonly ManagerEntry[]): readonly UnmanagedPath[] {
   const { path, manager } = rule;
-  const by = { by: "ignore", holder: nameIgnoreRule(rule) } as const;
-  if (manager === undefined) return [{ kind: "pattern", path, ...by }];
+  const ignoreCause = { by: "ignore", holder: nameIgnoreRule(rule) } as const;
+  if (manager === undefined) return [{ kind: "pattern", path, ...ignoreCause }];
   return entries
     .filter(isOfMainResource)
     .filter((entry) => matchesManager(manager, entry.manager))
@@ -180,7 +180,7 @@ function ignoredBy(rule: IgnoreRule, entries: readonly ManagerEntry[]): readonly
         if (!matchesPattern(path, text)) return [];
         const node = nodeAt(fields, each);
         const kind = node !== undefined && isLeaf(node) ? "path" : "member";
-        return [{ kind, path: text, ...by }];
+        return [{ kind, path: text, ...ignoreCause }];
       }),
     );
 }
@@ -194,6 +194,7 @@ function findAtomic(
   at: { readonly owned: FieldSet; readonly body: JsonObject },
 ): readonly AtomicAncestor[] {
   const wanted = path.split("/");
+  // A top-level path such as `/data` has no ancestor.
   if (kind !== "pattern" || wanted.length < 3) return [];
   return leavesOf(at.owned).flatMap((leaf) => {
     const place = formatPath(leaf);

@@ -10,8 +10,8 @@ import type { UnmanagedPath } from "./unmanaged-path.ts";
 type Managers = Pick<OwnershipRules, "manager" | "renamedFrom">;
 
 /**
- * The protections that were set on the live object and do not come from Git. One that Lockstep applied is left out, so
- * that a commit can remove it again.
+ * The deletion protections that were set on the live object and do not come from Git. Those that
+ * Lockstep applied are excluded, so that a commit can remove them again.
  */
 export function findLiveProtections(
   live: JsonObject,
@@ -43,7 +43,7 @@ export function findProtectedPaths(
   return findLiveProtections(live, body, rules).flatMap((mark): readonly UnmanagedPath[] => {
     const path = formatPath(pathOf(mark));
     if (rules.revertPaths?.some((pattern) => matchesPattern(pattern, path)) === true) return [];
-    const holder = `a protection on the live object`;
+    const holder = "a protection on the live object";
     const advice = "add the protection to the manifest, or remove it from the object";
     return [{ kind: "path", path, by: "controller", holder, advice }];
   });

@@ -17,7 +17,7 @@ type Patterns = readonly (readonly string[])[];
 interface Walk {
   readonly patterns: Patterns;
   /**
-   * False until the walk enters a list item. The outermost list has only the items that Git sets.
+   * Whether the walk is inside a list item. Items that Git lacks are copied only into nested lists.
    */
   readonly isInItem: boolean;
   /** Remove the matching values instead of copying them. */

@@ -27,7 +27,7 @@ export interface UnmanagedPath {
    * The controller's description, the autoscaler's id, or the rule's name from `nameIgnoreRule`.
    */
   readonly holder: string;
-  /** Git gives only an empty value, which the API server may require, so there is nothing to warn about. */
+  /** Git sets only an empty value, which the API server may require, so no warning is shown. */
   readonly isPlaceholder?: true;
   /** The advice to show if Git sets the path. The default is to remove it from the manifest. */
   readonly advice?: string;
@@ -54,7 +54,9 @@ export function findUnmanagedInside(
   );
 }
 
-/** Lockstep identifies its objects by these keys, so they can never be unmanaged. */
+/**
+ * The labels and annotations by which Lockstep identifies its objects. They can never be unmanaged.
+ */
 const CONTROL_PATHS: ReadonlySet<string> = new Set(
   ["labels", "annotations"].flatMap((field) =>
     Object.values(CONTROL_KEYS).map((key) => formatPath(fieldPath(["metadata", field, key]))),

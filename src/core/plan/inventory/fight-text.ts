@@ -85,15 +85,19 @@ function writeObject(id: string, { whole, paths }: ObjectFights): readonly Store
  * it after a restart.
  */
 function writeFight(known: Fight): StoredFight {
-  const { seenMs: _, slowed, managers, recentMs, ...rest } = known;
   return {
-    ...rest,
-    managers: [...managers],
-    recentMs: [...recentMs],
-    ...(slowed === undefined ? {} : { slowed }),
+    count: known.count,
+    firstMs: known.firstMs,
+    lastMs: known.lastMs,
+    hasSpent: known.hasSpent,
+    isNeverStopped: known.isNeverStopped,
+    isTaken: known.isTaken,
+    managers: [...known.managers],
+    recentMs: [...known.recentMs],
+    ...(known.slowed === undefined ? {} : { slowed: known.slowed }),
   };
 }
 
-function readFight(each: StoredFight): Fight {
-  return { ...each, slowed: each.slowed, seenMs: each.lastMs };
+function readFight({ slowed, hasSpent, isTaken, ...fields }: StoredFight): Fight {
+  return { ...fields, slowed, hasSpent, isTaken, seenMs: fields.lastMs };
 }

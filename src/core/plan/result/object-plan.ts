@@ -223,7 +223,7 @@ function findPreviousManagers(
     return [];
   }
   const managers = readManagerEntries(item.live)
-    .entries.filter((entry) => !["own", "apart"].includes(managerRoleOf(entry, rules)))
+    .entries.filter((entry) => !["own", "subresource"].includes(managerRoleOf(entry, rules)))
     .map((entry) => entry.manager);
   return [...new Set(managers)].toSorted();
 }

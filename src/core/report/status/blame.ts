@@ -81,7 +81,7 @@ export interface BlameInput {
 export function describeBlame(input: BlameInput): Blame {
   const { id, live, manifest, git, rules } = input;
   const { entries, isStripped } = readManagerEntries(live);
-  const kept = entries.filter((entry) => managerRoleOf(entry, rules) !== "apart");
+  const kept = entries.filter((entry) => managerRoleOf(entry, rules) !== "subresource");
   const subresourceEntries = entries.filter((entry) => !kept.includes(entry));
   const all = kept.map(({ fields }) => fields).reduce(unionSets, EMPTY_SET);
   const applied = git === undefined ? {} : withLiveValues(git.desired, live, git.unmanaged);

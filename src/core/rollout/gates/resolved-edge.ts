@@ -4,8 +4,8 @@ import type { Edge } from "../graph/model/edge.ts";
 import type { ExternalResult } from "../versions/external.ts";
 
 /**
- * An edge with the state of its far endpoint: the target when checking a dependent, and the other
- * way round.
+ * An edge with the state of its other endpoint: the target when a dependent is checked, and the
+ * dependent when a target is checked.
  */
 export interface ResolvedEdge {
   readonly edge: Edge;
@@ -27,15 +27,15 @@ export interface SkewWrite {
   /** The body to be written. */
   readonly body: JsonObject;
   /**
-   * The object is deleted now and created in a later pass. That counts as a new object towards its
-   * targets, and as a downgrade towards its dependents.
+   * The object is deleted now and created in a later pass. For its targets it counts as a new
+   * object, and for its dependents as a downgrade.
    */
   readonly isRecreate?: boolean;
-  /** The edges that start at the object. Only gated `lockstep` ones count. */
+  /** The edges to the object's targets. Only non-informational `lockstep` edges are checked. */
   readonly targets: readonly ResolvedEdge[];
   /**
-   * The edges that end at the object: those of Git and those of the live objects, orphans and other stacks' objects
-   * included. Only gated `lockstep` ones count.
+   * The edges from the object's dependents, in Git or live, including orphans and other stacks'
+   * objects. Only non-informational `lockstep` edges are checked.
    */
   readonly dependents: readonly ResolvedEdge[];
 }

@@ -20,11 +20,14 @@ import { kindKey } from "../../model/object/object-id.ts";
 /** The fields that hold the version of a kind without a pod template. */
 export interface VersionPath {
   readonly declared: ExpressionPath;
-  /** Without it, the running version is read from the object's pods. */
+  /** The status field with the running version. By default, that is read from the object's pods. */
   readonly running?: ExpressionPath | undefined;
   /** The container whose image tag is a pod's version. Pods without it are ignored. */
   readonly container?: string | undefined;
-  /** A pod label whose value is the object's name. Without it, pods are found by their owner references. */
+  /**
+   * A pod label whose value is the object's name. By default, pods are found by their owner
+   * references.
+   */
   readonly podLabel?: string | undefined;
   /** The replica count, if it is not `spec.replicas`. */
   readonly replicas?: ExpressionPath | undefined;
@@ -32,7 +35,7 @@ export interface VersionPath {
   readonly runningReplicas?: readonly ExpressionPath[] | undefined;
   /** The field of a pod that holds its version, if the image tag does not. */
   readonly podField?: ExpressionPath | undefined;
-  /** While this is true the fields cannot be trusted, so the object has no version. */
+  /** While this expression is true, the object counts as having no version. */
   readonly unless?: Expression | undefined;
 }
 
@@ -84,7 +87,7 @@ export function declaredVersion(body: JsonObject, paths: VersionPaths): string |
   return pod === undefined || location === undefined ? undefined : versionAt(pod, location);
 }
 
-/** The version text that a kind without visible pods reports in its status. */
+/** The running version in an object's status, as written. */
 export function reportedVersion(body: JsonObject, paths: VersionPaths): string | undefined {
   const rule = versionRuleOf(body, paths);
   return isUnversioned(body, rule) ? undefined : rule.running && textOf(body, rule.running);
@@ -160,7 +163,10 @@ function containerOf(pod: JsonObject, name: string): Json | undefined {
   return listAt(pod, "spec", "containers").find((each) => textAt(each, "name") === name);
 }
 
-/** A configured entry keeps the catalogue's `podLabel` and replica counts unless it sets them. */
+/**
+ * The version paths of an object's kind. A configured entry inherits the catalogue's `podLabel` and
+ * replica counts unless it sets them.
+ */
 export function versionRuleOf(body: JsonObject, paths?: VersionPaths): VersionPath {
   const kind = kindKey(idOf(body));
   const [own, builtIn] = [paths?.get(kind), BUILT_IN.get(kind)];
@@ -175,7 +181,8 @@ export function versionRuleOf(body: JsonObject, paths?: VersionPaths): VersionPa
 
 function textOf(body: JsonObject, path: ExpressionPath): string | undefined {
   const found = fieldAt(body, path);
-  // A number in an unknown kind's spec.version is often a schema revision, and 1.10 has lost its zero.
+  // A number in the default `spec.version` is often a schema revision. Decimals are unreliable
+  // anywhere: 1.10 parses as 1.1.
   if (typeof found === "number" && Number.isInteger(found) && path !== DEFAULT_PATH.declared) {
     return String(found);
   }

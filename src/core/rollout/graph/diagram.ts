@@ -42,7 +42,10 @@ function linkText(link: Link, known: ReadonlySet<string>): string {
   return `${informational ? "refers to" : "after"} ${to} (${notes.join("; ")})`;
 }
 
-/** Points out a target without a version, for which `rolled-out` means the same as `ready`. */
+/**
+ * Describes a gate, and notes if its target has no version. `rolled-out` then means the same as
+ * `ready`.
+ */
 function describeGate({ gate, unversioned }: Link): string {
   if (!unversioned) return gate;
   return gate === "rolled-out"
@@ -50,7 +53,7 @@ function describeGate({ gate, unversioned }: Link): string {
     : `${gate}: no version is declared`;
 }
 
-/** Control and format characters could move a terminal's cursor or hide text. */
+/** Replaces control and format characters, which could move a terminal's cursor or hide text. */
 function printable(line: string): string {
   return line.replaceAll(/[\p{C}\u2028\u2029]/gu, "\uFFFD");
 }

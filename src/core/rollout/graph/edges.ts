@@ -68,11 +68,11 @@ function findUnusedNones(
   const existing = new Set([...builtIn, ...field].map(pairOf));
   return off
     .filter((ends) => !existing.has(pairOf(ends)))
-    .filter(
-      ({ dependent, target }) =>
-        (waves.get(objectKey(target)) ?? Infinity) >=
-        (waves.get(objectKey(dependent)) ?? -Infinity),
-    )
+    .filter(({ dependent, target }) => {
+      const dependentWave = waves.get(objectKey(dependent)) ?? -Infinity;
+      const isInEarlierWave = (waves.get(objectKey(target)) ?? Infinity) < dependentWave;
+      return !isInEarlierWave;
+    })
     .map(({ dependent, target }) => ({
       where: set.byKey.get(objectKey(dependent))?.where ?? objectKey(dependent),
       what: `${objectKey(dependent)}: ${CONTROL_KEYS.after} disables a dependency on ${objectKey(target)}, but there is no such dependency`,
@@ -108,7 +108,10 @@ export function findLiveEdges(
   return mergeEdges(keepBuiltInEdges(found, findUserEdges(set)));
 }
 
-/** The kinds that `lockstep.dev/after` and associations name, sorted. If Git has no such object, only the cluster knows the scope. */
+/**
+ * The kinds that `lockstep.dev/after` and associations refer to, sorted. Their scope must be
+ * discovered from the cluster if Git has no such object.
+ */
 export function findTargetKinds(
   objects: readonly Pick<GraphObject, "id" | "body">[],
   associations: readonly Association[],

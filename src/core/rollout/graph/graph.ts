@@ -36,7 +36,10 @@ export function buildGraph(input: GraphInput): Graph {
   };
 }
 
-/** Hooks and what they need take no part in sync waves, so a first round without waves finds those objects. */
+/**
+ * Finds all edges, including those of hooks. Hooks and their prerequisites are exempt from sync
+ * waves, so a first round without waves identifies those objects.
+ */
 function findAllEdges(
   set: ObjectSet,
   { manifests, associations }: GraphInput,
@@ -87,8 +90,8 @@ function orderOf(
 }
 
 /**
- * One error for each reported cycle that a member is on. A member on none of them gets the
- * component's first cycle.
+ * The errors of a cyclic component: for each member, one for each reported cycle that contains it,
+ * or else one for the first cycle.
  */
 function problemsOf(component: CyclicComponent, set: ObjectSet): readonly ObjectProblem[] {
   const memberships = component.cycles.flatMap((cycle) => cycle.ids.map((id) => ({ id, cycle })));

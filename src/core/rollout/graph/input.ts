@@ -14,7 +14,8 @@ export interface GraphInput {
   /** Configured pod template paths of custom kinds. By default, the built-in ones apply. */
   readonly templates?: PodTemplates;
   /**
-   * If this is omitted or does not know a kind, the scope is inferred from the manifests and CRDs.
+   * Returns a kind's scope. If it is omitted or returns `undefined`, the scope is inferred from the
+   * manifests and CRDs.
    */
   readonly scopeOf?: ScopeOf;
   /** Some manifests could not be read, so an object's absence proves nothing. */

@@ -35,7 +35,7 @@ import { findStallCause, isFailFast } from "./stall-cause.ts";
  * for a custom resource also its workloads. Versions are not checked.
  *
  * @see https://github.com/kubernetes-sigs/cli-utils/blob/master/pkg/kstatus/README.md for the rules
- * that ours tighten
+ * that these extend
  */
 export function assessHealth(rollout: RolloutStatus): Verdict {
   const generic = assessGeneric(rollout);
@@ -56,8 +56,8 @@ function combine(reported: Verdict, owned: Verdict): Verdict {
 }
 
 /**
- * Reports a failure even if the observed generation is old. While the workloads are rolling, the
- * failure counts as past.
+ * Reports a failure in the status even if the observed generation is old. If the failure may
+ * predate the spec, or the workloads are still rolling out, it is only added to the message.
  */
 function withFailure(rollout: RolloutStatus, unobserved: Verdict, owned: Verdict): Verdict {
   const { object } = rollout;
@@ -100,7 +100,10 @@ function assessGeneric(rollout: RolloutStatus): Verdict {
   ]);
 }
 
-/** The user's `ready` replaces what we know about a custom kind. Everything else in a rule adds to it. */
+/**
+ * Applies the user's health rule, then the built-in checks for the kind. For a custom kind, a
+ * user's `ready` replaces those checks.
+ */
 function assessKind(rollout: RolloutStatus): Verdict {
   const { object, rule } = rollout;
   const byUser = rule === undefined ? OK : assessByUserRule(object, rule);
@@ -119,8 +122,8 @@ function assessCustomKind(rollout: RolloutStatus): Verdict {
 }
 
 /**
- * Adds the pod that blocks a rollout. An error that waiting cannot fix fails at once, unless the
- * workload is paused.
+ * Adds the pod that blocks a rollout to the verdict. An error that waiting cannot fix fails it
+ * immediately, unless the workload is paused.
  */
 function withCause(rollout: RolloutStatus, verdict: Verdict): Verdict {
   if (verdict.kind === "ok" || valueAt(rollout.object, "spec", "paused") === true) return verdict;
@@ -168,7 +171,9 @@ function assessByCatalogueRule(object: JsonObject, rule: HealthRule): Verdict {
   return verdict.kind === "ok" || hasStatus(object) ? verdict : NO_STATUS;
 }
 
-/** An unknown result is neither ready nor failed. */
+/**
+ * Evaluates a health rule. An expression with an unknown result counts as neither ready nor failed.
+ */
 function assess(
   object: JsonObject,
   rule: HealthRule,
@@ -208,7 +213,7 @@ function isWellFormed(key: string, value: Json, status: JsonObject): boolean {
     case "observedGeneration":
       return typeof value === "number" || typeof value === "string";
     case "replicas":
-      // Without a count beside it, this may describe each replica.
+      // Without `readyReplicas`, this may be a list or map that describes each replica.
       return isScalar(value) || status["readyReplicas"] === undefined;
     case "errorMessage":
     case "failureMessage":
@@ -222,7 +227,7 @@ function isWellFormed(key: string, value: Json, status: JsonObject): boolean {
   }
 }
 
-/** If one part lists conditions, as in `status.ingress[]`, the others must be readable too. */
+/** Whether all parts have valid conditions if any part has them, as in `status.ingress[]`. */
 function hasWellFormedParts(parts: readonly Json[]): boolean {
   return (
     !parts.some((part) => isJsonList(valueAt(part, "conditions"))) ||

@@ -60,7 +60,10 @@ function alwaysReady(): Verdict {
   return OK;
 }
 
-/** Other built-in kinds: the condition Ready, else Available, must be true if it is there. */
+/**
+ * The check for other built-in kinds: the condition Ready, or else Available, must be true if it
+ * exists.
+ */
 function assessByConditions({ object }: RolloutStatus): Verdict {
   const type = ["Ready", "Available"].find((each) => conditionOf(object, each) !== undefined);
   return type === undefined ? OK : awaitCondition(object, type);
@@ -94,7 +97,7 @@ function assessClaim(rollout: RolloutStatus): Verdict {
   return firstNotOk([assessResize(object), changing]);
 }
 
-/** Resize states such as `NodeResizeInfeasible` are permanent failures. */
+/** Fails a claim whose resize is infeasible, such as `NodeResizeInfeasible`. */
 function assessResize(body: JsonObject): Verdict {
   const states = objectAt(body, "status", "allocatedResourceStatuses") ?? {};
   const infeasible = Object.values(states).find(
@@ -120,8 +123,8 @@ function assessVolume({ object }: RolloutStatus): Verdict {
 }
 
 /**
- * Such a claim is bound only once a pod uses it, so waiting for it would hold that very pod. The
- * scheduler's annotation shows that a pod exists and provisioning has begun.
+ * Whether a claim is bound only once a pod uses it, and has no pod yet. Waiting for it would block
+ * that pod. The scheduler's annotation shows that a pod exists.
  *
  * @see https://kubernetes.io/docs/concepts/storage/storage-classes/#volume-binding-mode
  */
@@ -258,7 +261,10 @@ function assessDisruptionBudget({ object }: RolloutStatus): Verdict {
     : OK;
 }
 
-/** `autoscaling/v1` has no `status.conditions`; the API server puts them into an annotation. */
+/**
+ * Copies the conditions of an `autoscaling/v1` object into its status. The API server puts them
+ * into an annotation at that version.
+ */
 function withAnnotatedConditions(object: JsonObject): JsonObject {
   const text = annotationOf(object, "autoscaling.alpha.kubernetes.io/conditions");
   if (text === undefined || textAt(object, "apiVersion") !== "autoscaling/v1") return object;

@@ -10,7 +10,7 @@ import { findStallCause } from "./stall-cause.ts";
 
 /**
  * Whether all workloads of a custom resource are rolled out, regardless of its own status. A
- * failure from here always has a `cause`, unlike one that the operator reports.
+ * failure from this function always has a `cause`, unlike one that the operator reports.
  */
 export function assessOwned(
   rollout: RolloutStatus,
@@ -52,7 +52,10 @@ function withName(workload: RolloutStatus, verdict: Verdict): Verdict {
   return waiting("RollingOut", `${message}; ${pod}${cause.reason}: ${cause.message}`);
 }
 
-/** A custom resource between this one and the workloads may not have passed a change on yet. */
+/**
+ * Waits for a custom resource between the owner and its workloads, which may not have processed a
+ * change yet.
+ */
 function assessIntermediateOwner(
   object: JsonObject,
   { readAtMs, freshness }: RolloutStatus,

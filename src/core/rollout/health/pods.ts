@@ -3,12 +3,16 @@ import type { RolloutStatus } from "../rollout-status.ts";
 import { awaitCondition, conditionStatus, conditionText } from "../status-fields.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
 
-/** @see https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/ */
+/**
+ * The conditions of a Pod that is being resized.
+ *
+ * @see https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/
+ */
 const RESIZES: readonly string[] = ["PodResizePending", "PodResizeInProgress"];
 
 /**
- * A Pod is ready when it is Running and Ready, or has succeeded. The failure of a Job's Pod is left
- * to the Job. An unschedulable Pod waits, because a node may be added.
+ * A Pod is ready when it is Running and Ready, or has succeeded. A Job's failed Pod is ignored,
+ * because the Job reports the failure. An unschedulable Pod waits, because a node may be added.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/
  */
@@ -35,7 +39,7 @@ export function assessPod({ object }: RolloutStatus): Verdict {
   }
 }
 
-/** A Pod that is being resized does not match its spec yet. */
+/** A running Pod is ready when its Ready condition is true and it is not being resized. */
 function assessRunning(body: JsonObject): Verdict {
   const resize = RESIZES.find((type) => conditionStatus(body, type) === "True");
   if (resize !== undefined) return waiting("RollingOut", conditionText(body, resize));

@@ -7,7 +7,7 @@ import type { RolloutStatus } from "../rollout-status.ts";
 import { conditionOf, conditionStatus, conditionText } from "../status-fields.ts";
 import type { StallCause } from "../verdict.ts";
 
-/** Reasons of a waiting container that do not go away by waiting. */
+/** The `state.waiting.reason` values of a container that is not expected to recover by itself. */
 const STUCK_CONTAINER: ReadonlySet<string> = new Set([
   "ImagePullBackOff",
   "ErrImagePull",

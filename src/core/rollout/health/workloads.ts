@@ -135,8 +135,8 @@ export function assessReplicaSet(rollout: RolloutStatus): Verdict {
 }
 
 /**
- * Returns a check that waits while a status count is below `want`: `2 of 3 pods ready`. A missing
- * count is zero.
+ * Returns a check that waits while a status count is below `desiredCount`: `2 of 3 pods ready`. A
+ * missing count is zero.
  */
 function countAssessor(
   body: JsonObject,

@@ -3,14 +3,23 @@ import { generationOf } from "../../model/object/live-object.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { fingerprintWorkloads } from "./workloads.ts";
 
-/** How long an operator has to update its workloads after a change of the spec. Some changes do not affect them. */
+/**
+ * How long to wait for an operator to update its workloads after a spec change. Some changes do not
+ * affect them.
+ */
 const REACTION_MS = 10_000;
 
-/** After a write, the status and the workloads may both still describe the previous spec. */
+/**
+ * A wait for an operator to react to a write. Until then, the status and the workloads may both
+ * describe the previous spec.
+ */
 export interface AwaitedReaction {
-  /** `fingerprintWorkloads` before the write. */
+  /** The result of `fingerprintWorkloads` before the write. */
   readonly workloads: string;
-  /** Set by the pass after the write, because the writes of a pass may take long. */
+  /**
+   * When the wait expires. The next pass sets it, because the remaining writes of this one may take
+   * long.
+   */
   readonly untilMs?: number;
 }
 
@@ -28,7 +37,7 @@ export function expectReaction(
   return isNewSpec && workloads !== "" ? { workloads } : undefined;
 }
 
-/** `undefined` once a workload has changed or the time is over. */
+/** Continues a wait. Returns `undefined` once a workload has changed or the wait has expired. */
 export function findAwaitedReaction(
   expected: AwaitedReaction | undefined,
   rollout: RolloutStatus,

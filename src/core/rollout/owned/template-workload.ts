@@ -54,12 +54,12 @@ export function assessTemplate(
 }
 
 /**
- * Only these fields are compared, because operators change the labels and scheduling rules of their
+ * The pod spec fields that are compared. Operators change the labels and scheduling rules of their
  * copy.
  */
 const COPIED_FIELDS = ["containers", "initContainers", "volumes"];
 
-/** A PodTemplate has its template at the top. */
+/** The pod spec of a workload, or of a PodTemplate, whose template is a top-level field. */
 function podSpecOf(workload: JsonObject): JsonObject | undefined {
   return objectAt(podTemplateOf(workload) ?? workload["template"], "spec");
 }
@@ -68,7 +68,10 @@ function containersOf(podSpec: JsonObject | undefined): readonly (string | undef
   return listAt(podSpec, "containers").map((each) => textAt(each, "name"));
 }
 
-/** Whether a copy has all that the original has. An operator may add to it, for example a sidecar. */
+/**
+ * Whether a copy contains everything in the original. An operator may add to it, for example a
+ * sidecar, and may append `suffix` to strings.
+ */
 function includes(copy: Json | undefined, original: Json | undefined, suffix: string): boolean {
   if (isJsonList(original)) {
     return original.every((item) => listAt(copy).some((each) => includes(each, item, suffix)));

@@ -3,7 +3,10 @@ import { visibleText } from "../../model/base/text.ts";
 import { formatTime, parseTime } from "../../model/base/time.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 
-/** Controllers set different ones of these, depending on the Events API that they use. */
+/**
+ * The fields that may hold an Event's time, in order of preference. Which are set depends on the
+ * Events API in use.
+ */
 const TIME_FIELDS = [
   ["series", "lastObservedTime"],
   ["lastTimestamp"],
@@ -12,10 +15,10 @@ const TIME_FIELDS = [
 ];
 
 /**
- * Quotes the last of an object's Events that is a warning. Empty if there is none. The text is untrusted, so it is masked,
- * shortened and kept on one line.
+ * Quotes an object's latest Warning Event, or returns the empty string. The text is untrusted, so
+ * it is masked, shortened and kept on one line.
  *
- * @param ownManagers The agent records Events under these names, and must not quote itself.
+ * @param agentNames The names under which Lockstep records Events. Those Events are skipped.
  */
 export function quoteLastWarning(
   events: readonly JsonObject[],

@@ -58,7 +58,10 @@ export function isOldReplicaSet({ object }: RolloutStatus): boolean {
   return workloadFamilyOf(object) === "ReplicaSet" && numberAt(object, "spec", "replicas") === 0;
 }
 
-/** An operator that manages ReplicaSets itself has rolled out when each selector is left with the pods of one template. */
+/**
+ * Checks the ReplicaSets that an operator manages directly. They are rolled out when each selector
+ * has only the pods of one template.
+ */
 export function assessReplicaSets(workloads: readonly RolloutStatus[]): Verdict {
   const replicaSets = workloads.filter(({ object }) => workloadFamilyOf(object) === "ReplicaSet");
   const old = replicaSets.find(isOldReplicaSet);
@@ -74,8 +77,8 @@ export function assessReplicaSets(workloads: readonly RolloutStatus[]): Verdict 
 }
 
 /**
- * The owner and selector, without the label that differs between templates, such as
- * `pod-template-hash`.
+ * A key for the ReplicaSets of one workload: their owner and selector, without the label that
+ * differs between templates, such as `pod-template-hash`.
  */
 function selectorOf({ object }: RolloutStatus): string {
   const labels = Object.entries(objectAt(object, "spec", "selector", "matchLabels") ?? {});
@@ -83,7 +86,10 @@ function selectorOf({ object }: RolloutStatus): string {
   return canonicalText([controllerUidOf(object), Object.fromEntries(shared)]);
 }
 
-/** Changes when the operator creates, updates or deletes a workload. Empty if there are none. */
+/**
+ * A string that changes when the operator creates, updates or deletes a workload. Empty if there
+ * are none.
+ */
 export function fingerprintWorkloads(rollout: RolloutStatus): string {
   return findWorkloads(rollout)
     .map(({ object }) => `${uidOf(object)} ${generationOf(object)}`)

@@ -52,7 +52,7 @@ function ownedPods(rollout: RolloutStatus, paths?: VersionPaths): readonly JsonO
   }
 }
 
-/** A workload without a selector selects nothing. */
+/** The pods that match the workload's selector. Without a selector there are none. */
 function selectedPods(rollout: RolloutStatus): readonly JsonObject[] {
   const selector = objectAt(rollout.object, "spec", "selector");
   if (selector === undefined) return [];
@@ -71,8 +71,8 @@ function podsOfCustomKind(
 }
 
 /**
- * With a short revision history, a ReplicaSet can be deleted while its last pods still terminate.
- * Such a pod is matched to the Deployment by its owner's name.
+ * Whether a pod belongs to the Deployment. With a short revision history, a ReplicaSet can be
+ * deleted while its last pods still terminate, so those are matched by the ReplicaSet's name.
  */
 function isOwnedThroughReplicaSet(pod: JsonObject, rollout: RolloutStatus): boolean {
   const owner = controllerOf(pod);
@@ -103,7 +103,10 @@ function belongsToCronJob(pod: JsonObject, cronJob: JsonObject): boolean {
   );
 }
 
-/** The CronJob controller appends the scheduled time, in minutes since 1970, to each Job's name. */
+/**
+ * The suffix that the CronJob controller appends to each Job's name: the scheduled time in minutes
+ * since 1970.
+ */
 const SCHEDULE_SUFFIX = /^-\d{8,}$/;
 
 function controllerOf(body: JsonObject): Json | undefined {

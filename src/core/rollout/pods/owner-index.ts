@@ -5,7 +5,10 @@ import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { idOf, uidOf } from "../../model/object/live-object.ts";
 import type { ObjectKey } from "../../model/object/object-id.ts";
 
-/** The kinds in which a custom resource's rollout shows. Jobs are left out, because they are not part of a rollout. */
+/**
+ * The kinds that are checked for a custom resource's rollout. Jobs are excluded, because they are
+ * not part of a rollout.
+ */
 export const OWNED_KINDS: readonly { readonly apiVersion: string; readonly kind: string }[] = [
   ...["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet"].map((kind) => ({
     apiVersion: "apps/v1",
@@ -23,16 +26,16 @@ export interface CustomOwner {
   readonly namespace: string;
 }
 
-/** Objects by their owner references. A lookup costs in proportion to its result. */
+/** Indexes objects by their owner references, so that a lookup does not scan them all. */
 export class OwnerIndex {
   readonly #objects = new Map<ObjectKey, JsonObject>();
-  /** By `handlesOf`. */
+  /** Each object under each of its `ownerKeysOf`. */
   readonly #byHandle = new Map<string, JsonObject>();
-  /** By `ownersOf`. */
+  /** The keys of the owned objects, by owner key. */
   readonly #byOwner = new Index<ObjectKey>();
   readonly #customOwners = new Map<string, CustomOwner>();
 
-  /** By uid. */
+  /** The custom resources that own an indexed object, by uid. */
   get customOwners(): ReadonlyMap<string, CustomOwner> {
     return this.#customOwners;
   }
@@ -41,7 +44,10 @@ export class OwnerIndex {
     return this.#objects.get(key);
   }
 
-  /** @returns whether `customOwners` changed. */
+  /**
+   * Adds or replaces an object, or removes it if `object` is `undefined`. Returns whether
+   * `customOwners` changed.
+   */
   set(key: ObjectKey, object: JsonObject | undefined): boolean {
     const before = this.#objects.get(key);
     if (!put(this.#objects, key, object)) return false;
@@ -56,7 +62,7 @@ export class OwnerIndex {
     return [before, object].map((each) => each && this.#noteCustomOwners(each)).includes(true);
   }
 
-  /** What an object owns, directly or not, sorted by key. */
+  /** The objects that an owner owns directly or indirectly, sorted by key. */
   findDescendants(uid: string): readonly JsonObject[] {
     const found = new Map<ObjectKey, JsonObject>();
     const handles = new Set([uid]);
@@ -71,7 +77,7 @@ export class OwnerIndex {
     return [...found].toSorted(([a], [b]) => compareText(a, b)).map(([, object]) => object);
   }
 
-  /** Includes the uid of each direct or indirect owner. */
+  /** The owner keys of all direct and indirect owners, which include their uids. */
   findAncestors(key: ObjectKey): ReadonlySet<string> {
     const handles = new Set(ownersOf(this.#objects.get(key) ?? {}));
     for (const handle of handles) {
@@ -105,8 +111,8 @@ function referencesOf(object: JsonObject): readonly Json[] {
 }
 
 /**
- * The keys under which an object can be an owner. A Deployment is also indexed by name, because its
- * ReplicaSet can be deleted while the last pods still terminate.
+ * The keys by which owner references can find an object: its uid, and for a Deployment also
+ * `namespace/name`, because its ReplicaSet can be deleted while the last pods still terminate.
  */
 function handlesOf(object: JsonObject): readonly string[] {
   const { group, kind, namespace, name } = idOf(object);

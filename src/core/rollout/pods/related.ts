@@ -25,8 +25,10 @@ export interface Related {
 }
 
 /**
- * @param isVersionGated Pods are read for their version only if a gate needs it
- * (`findVersionGated`). For other objects, the image tag need not match the spec.
+ * The extra reads that an object's health or version needs, if any.
+ *
+ * @param isVersionGated Whether a gate needs the object's version (`findVersionGated`). Only then
+ * are pods read for their version, because otherwise the image tag need not match the spec.
  */
 export function findRelated(
   object: JsonObject,

@@ -12,15 +12,16 @@ const NAMES_MAX = 5;
 
 /** Pods of an older template that their controller does not replace. */
 export interface UnreplacedPods {
-  /** Those that are not ready, and so stop a StatefulSet's rollout. */
+  /** The pods that are not ready, and so stop a StatefulSet's rollout. */
   readonly blocking: readonly JsonObject[];
-  /** Includes the command that deletes the next pod. */
+  /** An explanation, with the command that deletes the next pod. */
   readonly message: string;
 }
 
 /**
- * The pods that have to be deleted by hand: all old ones under `OnDelete`, and under `OrderedReady` those that are not ready,
- * because the controller replaces no pod until all are. A pod below the partition would only come back as it is.
+ * The pods that have to be deleted by hand: all old ones under `OnDelete`, and under `OrderedReady`
+ * those that are not ready, because the controller replaces no pod until all are. Pods below the
+ * partition are excluded, because they would be recreated from the old template.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#forced-rollback
  */

@@ -27,7 +27,7 @@ import { controllerUidOf, ownPods, ownReplicaSets } from "./owned.ts";
 export interface PodRevisions {
   readonly updated: readonly JsonObject[];
   readonly old: readonly JsonObject[];
-  /** Updated pods that are not being deleted. */
+  /** The number of updated pods that are not being deleted. */
   readonly updatedNotTerminating: number;
 }
 
@@ -35,7 +35,7 @@ const REVISION_HASH = "controller-revision-hash";
 const TEMPLATE_GENERATION = "pod-template-generation";
 const DAEMON_SET_GENERATION = "deprecated.daemonset.template.generation";
 
-/** Which live pods were made from the present template and which from an older one. */
+/** Splits a workload's live pods into those of the current template and those of older ones. */
 export function findPodRevisions(rollout: RolloutStatus): PodRevisions {
   const pods = ownPods(rollout);
   const isUpdated = updatedTest(rollout, pods);
@@ -128,8 +128,8 @@ function withoutHash(template: JsonObject | undefined): Json {
 }
 
 /**
- * The API server sometimes adds `creationTimestamp: null` to templates, which must not count as a
- * difference.
+ * Drops nulls and empty maps. The API server sometimes adds `creationTimestamp: null` to templates,
+ * which must not count as a difference.
  */
 function withoutNulls(body: JsonObject): JsonObject {
   return Object.fromEntries(
@@ -139,7 +139,7 @@ function withoutNulls(body: JsonObject): JsonObject {
   );
 }
 
-/** Whether anything made from an earlier spec of the object may still run, or be started. */
+/** Whether pods from an earlier spec of the object may still run, or be started. */
 export function mayRunOlderSpec(rollout: RolloutStatus): boolean {
   const { object } = rollout;
   if (!ROLLING_KINDS.has(kindKey(idOf(object)))) {

@@ -12,8 +12,8 @@ export interface PodSelection {
 }
 
 /**
- * The selector for an object's candidate pods, or `undefined` if it has none. `ownPods` then checks
- * ownership.
+ * The selector for an object's candidate pods, or `undefined` if it has none. `findLivePods` then
+ * checks ownership.
  */
 export function podSelectionOf(object: JsonObject, paths?: VersionPaths): PodSelection | undefined {
   const family = workloadFamilyOf(object);
@@ -28,10 +28,10 @@ export function podSelectionOf(object: JsonObject, paths?: VersionPaths): PodSel
   return { selector: { matchLabels: { [podLabel]: idOf(object).name } }, hasReplicaSets: false };
 }
 
-/** A CronJob has no selector; its pods are those of its Jobs. */
+/** Selects the pods of all Jobs. A CronJob has no selector of its own. */
 const JOB_PODS: JsonObject = { matchExpressions: [{ key: "job-name", operator: "Exists" }] };
 
-/** No label has an empty key. */
+/** Selects no pods, because no label has an empty key. */
 const MATCH_NOTHING: JsonObject = { matchExpressions: [{ key: "", operator: "Exists" }] };
 
 /**

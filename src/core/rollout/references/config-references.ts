@@ -71,8 +71,8 @@ function ofVolume(volume: Json): readonly ConfigReference[] {
       fromReference("Secret", valueAt(source, "secret"), place),
       fromReference("ConfigMap", valueAt(source, "configMap"), place),
     ]),
-    // Volume types reference Secrets by three field names: `secret` and `azureFile` by the first,
-    // storage drivers by the second, and CSI by the third.
+    // `secret` and `azureFile` volumes use `secretName`, storage drivers use `secretRef`, and CSI
+    // uses `nodePublishSecretRef`.
     ...drivers.flatMap((driver) => [
       {
         ...fromName("Secret", textAt(driver, "secretName"), place),

@@ -18,7 +18,10 @@ interface ReferenceField {
   readonly annotation?: string | undefined;
 }
 
-/** Anything else in such a field, for example an inline password or a template, is not a reference. */
+/**
+ * Matches a valid object name. Any other value, such as an inline password or a template, is not a
+ * reference.
+ */
 const OBJECT_NAME = /^[a-z0-9][a-z0-9.-]{0,252}$/;
 
 /**
@@ -44,7 +47,7 @@ export function findFieldReferences(
   });
 }
 
-/** Whether a Secret or ConfigMap has the annotation that the entry asks for, if it asks for one. */
+/** Whether a Secret or ConfigMap has the annotation that the entry requires, if any. */
 export function acceptsTarget({ annotation }: ReferenceField, target: JsonObject = {}): boolean {
   return annotation === undefined || annotationOf(target, annotation) !== undefined;
 }

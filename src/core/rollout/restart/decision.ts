@@ -15,21 +15,24 @@ export type ConfigSourceState =
   | { readonly kind: "absent" }
   /** Changes to it do not restart this workload. */
   | { readonly kind: "unwatched" }
-  /** It is unreadable, so the workload's marks are kept. */
+  /** It is unreadable, so the workload's restart annotations are kept. */
   | { readonly kind: "unknown" };
 
 /** A Secret or ConfigMap that a workload uses. It combines all references to that object. */
 export interface ConfigSource {
   readonly kind: ConfigReference["kind"];
   readonly name: string;
-  /** From `slotOf`. */
+  /** The hash that identifies the source in annotation keys, from `slotOf`. */
   readonly slot: string;
   /** All references to it are optional, so the pods can start without it. */
   readonly isOptional: boolean;
   readonly state: ConfigSourceState;
 }
 
-/** The marks that a workload should have, with and without a restart. */
+/**
+ * The restart annotations and labels ("marks") that a workload should have, with and without a
+ * restart.
+ */
 export interface MarkDecision {
   /** The marks with new baselines recorded, but without changes to the pod template. */
   readonly recorded: RestartMarks;
@@ -108,8 +111,8 @@ function decideMark(
     case "unwatched":
       return unchanged(mark === undefined ? undefined : unwatched(mark));
     case "absent":
-      // If the source is optional, pods start without it, so creating it is a change. Otherwise
-      // they wait and start with it.
+      // Pods start without an optional source, so creating it later is a change. They cannot start
+      // without a required one, so they always get its first content.
       return unchanged(mark ?? (isOptional ? { baseline: ABSENT, content: undefined } : undefined));
     case "present":
       return decidePresent(state.object, mark, inputs);
@@ -146,7 +149,10 @@ function unwatched({ content }: RestartMark): RestartMark | undefined {
   return content === undefined ? undefined : { baseline: NOT_WATCHED, content };
 }
 
-/** While any source is unreadable, all existing uid labels are kept. */
+/**
+ * The uids of the sources, for the workload's labels. While any source is unreadable, all existing
+ * ones are kept.
+ */
 function findUids(
   sources: readonly ConfigSource[],
   before: ReadonlySet<string>,

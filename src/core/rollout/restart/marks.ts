@@ -21,7 +21,7 @@ export interface RestartMark {
 
 /** What a workload's labels and annotations record about all its Secrets and ConfigMaps. */
 export interface RestartMarks {
-  /** Keyed by `slotOf`. */
+  /** The mark of each source, by the hash in its annotation key (`slotOf`). */
   readonly bySlot: ReadonlyMap<string, RestartMark>;
   /**
    * The uids of the sources. `kubectl get deploy -l source.lockstep.dev/<uid>` lists the users of
@@ -31,10 +31,11 @@ export interface RestartMarks {
 }
 
 /**
- * Stands for no baseline. The template annotation is still kept, because changing it would restart
- * the pods.
+ * The baseline of a source that is not watched. Its template annotation is kept, because changing
+ * that would restart the pods.
  */
 export const NOT_WATCHED = "none";
+/** The baseline of an optional source that did not exist. */
 export const ABSENT = "absent";
 
 const SLOT_LENGTH = 16;
@@ -74,8 +75,9 @@ function templateAnnotationsPath(template: readonly string[]): readonly string[]
  *
  * If only the template annotation remains, it serves as the baseline. Removing the other annotation
  * therefore cannot hide a change.
- * @param names Lockstep's current and earlier field managers.
- * @param template The path of the pod template.
+ *
+ * @param managers Lockstep's current and earlier field managers.
+ * @param templatePath The path of the pod template.
  */
 export function readMarks(
   live: JsonObject,
@@ -129,7 +131,7 @@ function markText({ baseline, content }: RestartMark): string {
   return content === undefined ? baseline : `${baseline} ${content}`;
 }
 
-/** A canonical text for comparing marks. */
+/** Formats marks canonically, for comparison. */
 export function marksText(marks: RestartMarks): string {
   const slots = [...marks.bySlot].map(([slot, mark]) => `${slot} ${markText(mark)}`);
   return [...slots.toSorted(), ...[...marks.uids].toSorted()].join("\n");

@@ -14,13 +14,13 @@ import type { ObjectKey } from "../../model/object/object-id.ts";
 import type { RestartRules } from "./rules.ts";
 
 /**
- * The restart history of one workload. It reuses the fight budget, with source keys instead of
- * paths. A source that keeps changing slows its restarts down but never stops them, so the last
- * content always reaches the pods.
+ * The restart history of one workload. It reuses the rate limit for reverts, with the keys of
+ * Secrets and ConfigMaps ("sources") as paths. A source that keeps changing slows restarts down but
+ * never stops them, so its last content always reaches the pods.
  */
 export type RestartRateLimit = ObjectFights;
 
-/** The restart budget uses the same window as fights. */
+/** The rate limit for restarts, which uses the same window as the one for reverts. */
 export function rateLimitRules(
   { budget }: Pick<RestartRules, "budget">,
   { windowMs }: Pick<FightRules, "windowMs">,
@@ -29,8 +29,8 @@ export function rateLimitRules(
 }
 
 /**
- * Records which sources currently differ from their baseline. The history is dropped after a quiet
- * window.
+ * Records which sources currently differ from the content that the pods have. The history is
+ * dropped after a window without changes.
  */
 export function recordChangedSources(
   limit: RestartRateLimit,
@@ -66,7 +66,7 @@ export function findDeferredUntil(
 
 /** A source that has restarted a workload too often. */
 export interface SlowedSource extends Pick<Fight, "count" | "firstMs"> {
-  /** It is empty if all sources together used up the workload's budget. */
+  /** The source's key. Empty if all sources together used up the workload's budget. */
   readonly source: string;
   /**
    * When the slowdown ends if the source stops changing. `undefined` if it has already changed

@@ -8,8 +8,8 @@ import type { PodTemplates } from "../references/pod-references.ts";
 /** The `secrets` section of the configuration. */
 export interface RestartRules {
   /**
-   * `labelled` watches the sources with the `watched-by` label, `all` every referenced source, and
-   * `off` none.
+   * Which Secrets and ConfigMaps are watched: those with the `watched-by` label, all referenced
+   * ones, or none.
    */
   readonly watch: "labelled" | "all" | "off";
   /** Changes within this time are combined into one rollout. */
@@ -18,7 +18,10 @@ export interface RestartRules {
   readonly imagePullSecrets: boolean;
   /** The most workloads that restart at the same time. */
   readonly rollAtOnce: number;
-  /** The restarts of a workload per source and fight window that run without delay. */
+  /**
+   * How many restarts one Secret or ConfigMap may cause per window before they are delayed. The
+   * window is that of fights.
+   */
   readonly budget: number;
   /**
    * Whether a change during a rollout restarts the pods at once, or waits for the rollout to

@@ -2,7 +2,10 @@ import type { Operation } from "fast-json-patch";
 import { isJsonObject, type Json, type JsonObject, listAt } from "../../model/object/json.ts";
 import { resourceVersionOf } from "../../model/object/live-object.ts";
 
-/** An ownerReference that Wave put on a Secret or ConfigMap, for a workload that uses it. */
+/**
+ * An ownerReference that the restart controller Wave put on a Secret or ConfigMap, for a workload
+ * that uses it.
+ */
 export interface WaveOwner {
   readonly kind: string;
   readonly name: string;
@@ -10,8 +13,8 @@ export interface WaveOwner {
 }
 
 /**
- * Wave uses this finalizer to remove its references before a workload is deleted. Without Wave, it
- * blocks the deletion forever.
+ * The finalizer with which Wave removes its references before a workload is deleted. Once Wave is
+ * uninstalled, it blocks the deletion forever.
  */
 export const WAVE_FINALIZER = "wave.pusher.com/finalizer";
 

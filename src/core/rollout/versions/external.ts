@@ -11,7 +11,7 @@ import { parseVersion } from "./version.ts";
 export interface ExternalTarget {
   /** The Secret that describes it. */
   readonly ref: ObjectRef;
-  /** Its kind key: `Kibana.kibana.k8s.elastic.co`. */
+  /** The target's `Kind.group`: `Kibana.kibana.k8s.elastic.co`. */
   readonly kind: string;
 }
 
@@ -52,7 +52,9 @@ export type ExternalResult =
 /** A poll result, with what the planner needs to decide whether it is still valid. */
 export interface ExternalStatus {
   readonly result: ExternalResult;
-  /** The version of the Secret that the poll used. Empty if the Secret could not be read. */
+  /**
+   * The resourceVersion of the Secret that the poll used. Empty if the Secret could not be read.
+   */
   readonly secretVersion: string;
   /** `fresh` means recent enough to open a gate. */
   readonly freshness: "fresh" | "cache";
@@ -69,8 +71,8 @@ export function externalKey({ ref, kind }: ExternalTarget): string {
 const ENDPOINTS = CATALOGUE.flatMap(({ external }) => external?.endpoints ?? []);
 
 /**
- * Accepts only a strict version format, so that a server cannot echo other text, such as
- * credentials, into the status.
+ * Matches a strict version format, so that a server cannot echo other text, such as credentials,
+ * into the status.
  */
 const VERSION_PATTERN =
   /^(\d{1,5}\.\d{1,5}\.\d{1,5}(?:-(?:alpha|beta|rc)\d{1,3})?(?:-SNAPSHOT)?)(?:\+.*)?$/;

@@ -3,9 +3,9 @@ import type { Edge } from "../graph/model/edge.ts";
 
 /** A comparable version. Only `parseVersion` creates one. */
 export interface Version {
-  /** As it was written: `v9.1`. */
+  /** The version as written: `v9.1`. */
   readonly text: string;
-  /** The same as strict semver: `9.1.0`. */
+  /** The version as strict semver: `9.1.0`. */
   readonly canonical: string;
   /** The build metadata after `+`, or empty. It does not affect the order. */
   readonly build: string;
@@ -14,7 +14,10 @@ export interface Version {
    * the order.
    */
   readonly variant: string;
-  /** A tag such as `8`, which stands for any 8.x.y. `canonical` is the lowest of them. */
+  /**
+   * The tag is only a major version, such as `8`, and means any 8.x.y. `canonical` is the lowest of
+   * them.
+   */
   readonly isBareMajor: boolean;
   readonly major: number;
   readonly minor: number;
@@ -26,10 +29,13 @@ const VERSION =
 const PRERELEASE =
   /^(?:(?:alpha|beta|rc|cr|ea|pre|preview|prerelease|dev|devel|snapshot|nightly|canary|next|unstable|milestone)(?:\d+)?|[abm]\d{1,2})(?:\.\w+)*$/i;
 
-/** A longer number on its own is a year, a date, a build number or a commit hash. */
+/**
+ * The most digits of a major-only version. A longer number is a year, a date, a build number or a
+ * commit hash.
+ */
 const BARE_MAJOR_DIGITS_MAX = 3;
 
-/** What follows the first number in `24-01-15` and `117-3f1e9b0`. */
+/** Matches the suffix of a date (`24-01-15`) or of a build with a commit hash (`117-3f1e9b0`). */
 const DATE_OR_HASH = /^(?:[-_]\d|[-_]g?[\da-f]{7,}$|[\da-f]+$)/;
 
 /**
@@ -86,8 +92,9 @@ function splitSuffix(
 }
 
 /**
- * Below zero when `a` is certainly lower, above zero when it is certainly higher. A bare major is neither above nor
- * below its own releases. `minor` looks at major and minor only, which is Elastic's own rule.
+ * Returns a negative number if `a` is certainly lower, and a positive one if it is certainly
+ * higher. A major-only version is neither above nor below its own releases. `minor` compares major
+ * and minor only, as Elastic does.
  */
 export function compareVersions(a: Version, b: Version, by: Edge["compare"]): number {
   if (a.isBareMajor || b.isBareMajor) return a.major - b.major;
@@ -99,7 +106,10 @@ function compareLowest(a: Version, b: Version, by: Edge["compare"]): number {
   return a.major - b.major || a.minor - b.minor;
 }
 
-/** Whether `a` is above `b`, or a bare major leaves that open. Two equal bare majors count as the same version. */
+/**
+ * Whether `a` is above `b`, or may be because one is a major-only version. Two equal major-only
+ * versions count as the same.
+ */
 export function mayExceed(a: Version, b: Version, by: Edge["compare"]): boolean {
   if (a.isBareMajor && a.major === b.major) return !b.isBareMajor;
   return compareLowest(a, b, by) > 0;
@@ -113,14 +123,19 @@ export function explainBareMajor(a: Version, b: Version): string {
 
 const WITH_PRERELEASES = { includePrerelease: true } as const;
 
-/** Whether a version, or every version of a bare major, lies in a valid range. Prereleases count in their order. */
+/**
+ * Whether a version is in a valid range. For a major-only version, all its releases must be.
+ * Prereleases are included.
+ */
 export function isInRange(version: Version, range: string): boolean {
   return version.isBareMajor
     ? semver.subset(rangeOfMajor(version), range, WITH_PRERELEASES)
     : semver.satisfies(version.canonical, range, WITH_PRERELEASES);
 }
 
-/** Whether a version, or every version of a bare major, lies outside a valid range. */
+/**
+ * Whether a version is outside a valid range. For a major-only version, all its releases must be.
+ */
 export function isOutOfRange(version: Version, range: string): boolean {
   return version.isBareMajor
     ? !semver.intersects(rangeOfMajor(version), range, WITH_PRERELEASES)
@@ -151,8 +166,9 @@ export function highestOf(versions: readonly Version[]): Version | undefined {
 }
 
 /**
- * Whether what runs is what is declared: the same version, or the same text for other tags and digests. Any 8.x.y is a
- * declared `8`. Builds (`+k3s1`) and variants (`-alpine`) must agree where both texts have one.
+ * Whether the running version is the declared one. Other tags and digests must be equal strings.
+ * Any 8.x.y matches a declared `8`. Builds (`+k3s1`) and variants (`-alpine`) must agree if both
+ * versions have one.
  */
 export function isSameVersion(running: string, declared: string): boolean {
   if (running === declared) return true;

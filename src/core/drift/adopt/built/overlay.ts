@@ -22,7 +22,10 @@ import {
   yamlText,
 } from "./source-edit.ts";
 
-/** The patches and resources that a kustomization names inside its own folder. */
+/**
+ * The paths of the patches and resources that a kustomization lists inside its own folder, last
+ * first.
+ */
 export function ownFilesOf(overlay: SourceText): readonly string[] {
   const root = rootOf(overlay);
   const patches = [...listAt(root, "patches"), ...listAt(root, "patchesJson6902")];
@@ -37,8 +40,9 @@ export function ownFilesOf(overlay: SourceText): readonly string[] {
 }
 
 /**
- * Candidate edits of an overlay for a goal. Changes to existing entries come first, so that no
- * entry ends up overridden by another. New entries follow, the most readable first.
+ * Candidate edits of a kustomize overlay that would render the live value. Changes to existing
+ * entries come first, so that no entry ends up overridden by another. New entries follow, the most
+ * readable first.
  */
 export function* overlayEdits(
   goal: FieldGoal,
@@ -110,7 +114,7 @@ function isReplicaCount({ change, live }: FieldGoal): boolean {
   return pointerOf(change.steps) === "/spec/replicas" && typeof live === "number";
 }
 
-/** Edits of the overlay's inline patches, patch files and own resources. */
+/** Candidate edits of the overlay's inline patches, patch files and local resources. */
 function* patchEdits(
   overlay: SourceText,
   ownFiles: readonly SourceText[],
@@ -164,7 +168,10 @@ function documentChanges(
   return typeof change === "string" ? [] : [change];
 }
 
-/** kustomize moves the items that a merge patch names to the front of their list, so some fields need a JSON patch. */
+/**
+ * Candidate new patches: a merge patch, then a JSON patch. Some fields need the latter, because
+ * kustomize moves the items that a merge patch names to the front of their list.
+ */
 function newPatches(goal: FieldGoal, root: Json): readonly TextChange[] {
   const { kind, namespace } = goal.object.id;
   const name = baseNameOf(goal, root);
@@ -179,7 +186,10 @@ function newPatches(goal: FieldGoal, root: Json): readonly TextChange[] {
   );
 }
 
-/** Patches run before the overlay's own prefix and suffix, and before a generator's hash. */
+/**
+ * The object's name as patches see it: without the overlay's prefix and suffix, and without the
+ * 10-character hash that a ConfigMap generator appends.
+ */
 function baseNameOf({ object: { id } }: FieldGoal, root: Json): string {
   const prefix = textAt(root, "namePrefix") ?? "";
   const suffix = textAt(root, "nameSuffix") ?? "";
@@ -189,7 +199,10 @@ function baseNameOf({ object: { id } }: FieldGoal, root: Json): string {
     : name;
 }
 
-/** Any layer may have added a prefix or suffix to the name. */
+/**
+ * Whether a name in a kustomization may mean the object. Any layer may have added a prefix or
+ * suffix.
+ */
 function mayReferTo({ object }: FieldGoal, name: string | undefined): boolean {
   return name !== undefined && object.id.name.includes(name);
 }
@@ -201,7 +214,7 @@ function append(root: Json, field: string, entry: Json): TextChange {
     : { kind: "set", steps: [field, length], value: entry };
 }
 
-/** The value that a strategic merge patch has at the goal's path. */
+/** The value that a strategic merge patch needs at the drifted path. */
 function mergeValueOf({ path, live }: FieldGoal): Json {
   if (live !== undefined) return live;
   const last = path.at(-1);
@@ -221,7 +234,10 @@ function mergePatchOf(goal: FieldGoal, name: string): JsonObject | undefined {
   };
 }
 
-/** A JSON patch addresses list items by position, so it tests their keys first: the base may reorder them later. */
+/**
+ * A JSON patch that sets the live value. It addresses list items by position, so it first tests
+ * their keys in case the base reorders them later.
+ */
 function jsonPatchOf({ object: { body }, path, change }: FieldGoal): readonly JsonObject[] {
   const { steps } = change;
   const tests = path.slice(0, steps.length).flatMap((element, depth) => {
@@ -242,7 +258,10 @@ function jsonPatchOf({ object: { body }, path, change }: FieldGoal): readonly Js
   return [...tests, { op: "add", path: pointerOf(addSteps), value }];
 }
 
-/** kustomize trims an inline patch, which would drop the final line break of a block of text at its end. */
+/**
+ * Prepares YAML for use as an inline patch. kustomize trims the patch, so a trailing comment is
+ * added to protect the final line break of a block scalar.
+ */
 function inlinePatch(text: string): string {
   const losesLineBreak =
     endsInLineBreak(openText(text)?.documents.at(-1)?.value) && !/\n#.*\n$/.test(text);

@@ -9,7 +9,7 @@ import { fieldEditFor, findChange } from "../changes.ts";
 import { followPath } from "../paths.ts";
 import { type TextChange, withChange } from "../text/text-change.ts";
 
-/** A drift, as a change of the object that a build renders. */
+/** A drifted field of a rendered object, and the change that would give it the live value. */
 export interface FieldGoal {
   readonly object: ParsedManifest;
   readonly path: FieldPath;
@@ -18,7 +18,10 @@ export interface FieldGoal {
   readonly change: TextChange;
 }
 
-/** A rendered object may leave out its namespace, or name one although its kind has none. */
+/**
+ * Finds an object by id. A rendered object may omit its namespace, or have one although its kind is
+ * cluster-scoped.
+ */
 function findObject(objects: readonly ParsedManifest[], id: ObjectId): ParsedManifest | undefined {
   const named = objects.filter(
     (each) => each.id.name === id.name && each.id.kind === id.kind && each.id.group === id.group,
@@ -40,7 +43,7 @@ export function findGoal(
   const { unresolved, value } = followPath(object.body, path);
   const rendered = unresolved.length === 0 ? value : undefined;
   const { live, desired } = drift;
-  // Templates leave empty keys behind, which the server drops.
+  // Templates often render empty values, which the server drops.
   const isAddition = drift.class === "added" && !isEmptyValue(rendered);
   const change = findChange(object.body, [], { path, live, desired, isAddition });
   if (change === "not-in-file") return "already";
@@ -50,7 +53,7 @@ export function findGoal(
 export interface RenderComparison<D> {
   /** The drifts whose live value the new render has. One edit may account for several. */
   readonly adopted: readonly D[];
-  /** The renders differ in nothing else. */
+  /** The renders differ only in the adopted fields. */
   readonly isExact: boolean;
 }
 
@@ -111,7 +114,10 @@ function comparableBodies(objects: readonly ParsedManifest[]): Map<string, Json>
   );
 }
 
-/** A map that loses its last key may be rendered as empty, as null or not at all. */
+/**
+ * Removes the value at `steps` and each of its parents if empty. A map that loses its last key may
+ * be rendered as `{}`, as null or not at all.
+ */
 function withoutEmpty(body: Json, steps: readonly Step[]): Json {
   if (steps.length === 0) return body;
   const isEmpty = isEmptyValue(valueAt(body, ...steps));
@@ -121,7 +127,7 @@ function withoutEmpty(body: Json, steps: readonly Step[]): Json {
   );
 }
 
-/** An absent part is empty. */
+/** A parsed image reference. A missing tag or digest is the empty string. */
 export interface Image {
   readonly name: string;
   readonly tag: string;

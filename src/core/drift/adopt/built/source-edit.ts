@@ -15,8 +15,8 @@ export interface SourceText extends OpenText {
 }
 
 /**
- * A file's new text and the path that changed. It is only a candidate until a trial render confirms
- * it.
+ * A file's new text, and the location of the change in it. It is only a candidate until a trial
+ * render confirms it.
  */
 export interface SourceEdit {
   readonly path: string;
@@ -25,7 +25,10 @@ export interface SourceEdit {
   readonly steps: readonly Step[];
 }
 
-/** `undefined` for a file that is missing, too large, encrypted or not valid YAML. */
+/**
+ * Parses a build input. Returns `undefined` if it is missing, too large, encrypted or not valid
+ * YAML.
+ */
 export function openSourceText(path: string, text: string | undefined): SourceText | undefined {
   if (text === undefined || text.length > TEXT_LENGTH_MAX || CIPHERTEXT.test(text)) {
     return undefined;
@@ -34,7 +37,10 @@ export function openSourceText(path: string, text: string | undefined): SourceTe
   return open && { ...open, path };
 }
 
-/** The edit that makes a change, or none if it would change other values of the document too. */
+/**
+ * Applies a change to a file. Returns one edit, or none if other values of the document would
+ * change too.
+ */
 export function editSource(
   file: SourceText,
   change: TextChange,
@@ -63,7 +69,7 @@ function applyChanges(
   }, file);
 }
 
-/** A values file may be empty, or hold only comments. */
+/** Appends a value to a file that is empty or has only comments, as a values file may. */
 function appendDocument({ text, style }: OpenText, value: Json): OpenText | undefined {
   const separator = text === "" || text.endsWith("\n") ? "" : "\n";
   return openText(text + `${separator}${yamlText(value)}`.replaceAll("\n", style.eol));

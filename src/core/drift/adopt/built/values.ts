@@ -28,7 +28,11 @@ interface ValueNode {
   readonly value: Json;
 }
 
-/** Candidate edits for a goal, the most likely first. Each changes one value. */
+/**
+ * Candidate edits of a Helm values file that would render the live value, the most likely first.
+ * Each changes one value. A value scores 2 for each word that its path shares with the drifted
+ * field, and -1 for each other word.
+ */
 export function* valuesEdits(
   goal: FieldGoal,
   file: SourceText,
@@ -61,7 +65,7 @@ function* nodesOf(value: Json, steps: readonly Step[]): Generator<ValueNode> {
   }
 }
 
-/** `podAnnotations` gives `pod` and `annotation`. */
+/** Splits a name into singular lower-case words: `podAnnotations` gives `pod` and `annotation`. */
 function wordsOf(text: string): readonly string[] {
   return (text.match(/[A-Z]?[a-z]+|[A-Z]+/g) ?? []).map((word) =>
     word.toLowerCase().replace(/s$/, ""),
@@ -91,7 +95,10 @@ function isScalar(value: Json | undefined): value is string | number | boolean {
   return value !== undefined && typeof value !== "object";
 }
 
-/** An atomic list such as `args` drifts as a whole, even if only one item differs. */
+/**
+ * The first pair of scalars that differ. An atomic list such as `args` drifts as a whole, even if
+ * only one item differs.
+ */
 function changedLeaf(from: Json | undefined, to: Json | undefined): readonly (Json | undefined)[] {
   if (typeof from !== "object" || from === null) return [from, to];
   const steps: readonly Step[] = isJsonList(from) ? [...from.keys()] : Object.keys(from);
@@ -99,7 +106,10 @@ function changedLeaf(from: Json | undefined, to: Json | undefined): readonly (Js
   return step === undefined ? [] : changedLeaf(valueAt(from, step), valueAt(to, step));
 }
 
-/** What `to` has where `from` has `part`, if they are otherwise equal. */
+/**
+ * The substring that replaces `part` when `from` becomes `to`. Returns `undefined` if they differ
+ * elsewhere too.
+ */
 function replacedPart(from: string, to: string, part: string): string | undefined {
   for (let start = from.indexOf(part); start >= 0; start = from.indexOf(part, start + 1)) {
     const suffix = from.slice(start + part.length);
@@ -142,7 +152,10 @@ function isSameShape(one: Json, other: Json): boolean {
   );
 }
 
-/** Helm merges maps, replaces lists as a whole, and drops a default that is overridden with null. */
+/**
+ * Translates a change of the merged values into candidate changes of the values file. Helm merges
+ * maps, replaces lists as a whole, and drops a default that is overridden with null.
+ */
 function overridesOf(
   change: TextChange,
   written: Json,

@@ -11,7 +11,7 @@ export interface OpenDocument {
   readonly value: Json;
 }
 
-/** An editable text whose documents are all valid. */
+/** A valid YAML or JSON text with its parsed documents. */
 export interface OpenText {
   readonly text: string;
   readonly style: TextStyle;
@@ -104,15 +104,15 @@ function withoutStrings(text: string): string {
 }
 
 function* blockMapsBelow(roots: readonly unknown[]): Generator<YAMLMap> {
-  const open = [...roots].toReversed();
+  const stack = roots.toReversed();
   for (let count = 0; count < NODES_MAX; count += 1) {
-    const node = open.pop();
+    const node = stack.pop();
     if (node === undefined) return;
     if (isMap(node) && node.flow !== true) {
       yield node;
-      open.push(...node.items.map(({ value }) => value).toReversed());
+      stack.push(...node.items.map(({ value }) => value).toReversed());
     }
-    if (isSeq(node) && node.flow !== true) open.push(...node.items.toReversed());
+    if (isSeq(node) && node.flow !== true) stack.push(...node.items.toReversed());
   }
 }
 
@@ -135,7 +135,8 @@ export interface TextPart {
 }
 
 /**
- * Directives and `...` make a document depend on the text before it, so such a file is not split.
+ * Matches a `%` directive or the `...` marker. Both make a document depend on the text before it,
+ * so a file with either is not split.
  */
 const DIRECTIVE_OR_END_MARKER = /^\uFEFF?(?:%|\.\.\.(?:\s|$))/m;
 

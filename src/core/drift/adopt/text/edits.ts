@@ -20,7 +20,7 @@ export function editText(
   return splices.length === 0 ? "no-safe-edit" : { text: applySplices(open.text, splices) };
 }
 
-/** The splices for one change, or the reason why it cannot be made. */
+/** The text replacements for one change, or the reason why it is not possible. */
 function findSplices(open: OpenText, document: OpenDocument, change: TextChange): Splices {
   const request = { open, document, change };
   const traced = traceNode(document.root, change.steps);
@@ -99,8 +99,8 @@ function changeMissing(
 }
 
 /**
- * Replaces only this use of the alias, with a map that merges and overrides it or with the whole
- * value.
+ * Edits a value behind a YAML alias without changing the anchor. The alias becomes a map that
+ * merges it and overrides one key, or else the whole new value.
  */
 function changeAliased(
   located: Extract<TracedNode, { kind: "alias" }>,

@@ -109,19 +109,23 @@ function addLines(
 }
 
 /**
- * Keeps a trailing comment with the last member: the comma goes before the comment, and the new
- * member after it.
+ * Inserts text after a member of a flow collection. If that member has a trailing comment, the
+ * comma goes before the comment and the new text after it.
  */
 function addInFlow(
   node: YAMLMap | YAMLSeq,
-  put: { readonly end: number; readonly put: string; readonly column: number | undefined },
+  {
+    end,
+    put,
+    column,
+  }: { readonly end: number; readonly put: string; readonly column: number | undefined },
   open: OpenText,
 ): readonly Splice[] {
   const { text, style } = open;
-  const { end, column } = put;
+
   const { space } = flowFormatOf(open, node);
-  if (column === undefined) return [{ start: end, end, text: `,${space}${put.put}` }];
-  const line = style.eol + " ".repeat(column) + put.put;
+  if (column === undefined) return [{ start: end, end, text: `,${space}${put}` }];
+  const line = style.eol + " ".repeat(column) + put;
   const rest = text.slice(end, lineEnd(text, end));
   if (!/^[ \t]*#/.test(rest)) return [{ start: end, end, text: `,${line}` }];
   const at = end + rest.length;
@@ -218,7 +222,7 @@ function removeInFlow(
     : [own];
 }
 
-/** Comments between the first and second member belong to the second, and are kept. */
+/** Removes the first member of a flow collection. Comments before the second member are kept. */
 function removeFirst(
   first: { readonly start: number; readonly ownEnd: number; readonly next: number | undefined },
   text: string,
@@ -274,11 +278,11 @@ export function reorderItems(
 
 /** Extends each span from the end of the previous item's line to the end of its own last line. */
 function linesOf(text: string, spans: readonly Span[]): readonly Span[] {
-  let before = -1;
+  let previousEnd: number | undefined;
   return spans.map(({ start, end }) => {
-    const from = before < 0 ? firstStart(text, start) : before;
-    before = lineEnd(text, end);
-    return { start: from, end: before };
+    const from = previousEnd ?? firstStart(text, start);
+    previousEnd = lineEnd(text, end);
+    return { start: from, end: previousEnd };
   });
 }
 

@@ -27,7 +27,7 @@ export interface Span {
   readonly end: number;
 }
 
-/** The token types that precede a value and belong to it. */
+/** The types of the tokens that can precede a value: colon, dash, anchor and tag. */
 const PREFIX_TOKENS: ReadonlySet<string> = new Set([
   "map-value-ind",
   "seq-item-ind",

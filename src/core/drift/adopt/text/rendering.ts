@@ -4,7 +4,7 @@ import type { OpenText } from "./document.ts";
 import { spanOf } from "./nodes.ts";
 import { indented } from "./text-lines.ts";
 
-/** The options for block style. Rendered lines are not yet indented to their parent. */
+/** The options for rendering in block style. */
 interface BlockFormat {
   readonly indent: number;
   readonly dashIndent: number;

@@ -84,7 +84,7 @@ interface Lines {
   readonly lines: readonly string[];
 }
 
-/** Returns `undefined` if the value is written on one line. */
+/** Renders a value as lines below its key or dash. Returns `undefined` if it is written inline. */
 function linesOf(old: OldNode, value: Json, open: OpenText): Lines | undefined {
   const column = columnOfLines(old, value, open);
   if (isBlock(value)) {
@@ -127,7 +127,9 @@ function quotesOf(node: unknown): Quotes {
   return node.type === Scalar.QUOTE_SINGLE ? "single" : "none";
 }
 
-/** Comments after the key or after the old value are kept. */
+/**
+ * Replaces a node with a one-line value. Comments after the key or after the old value are kept.
+ */
 function replaceInline(old: OldNode, put: string, text: string): readonly Splice[] {
   const { span, lead } = old;
   if (span === undefined) return [{ start: lead, end: lead, text: ` ${put}` }];

@@ -137,7 +137,7 @@ function diffMaps(
   return [...changed, ...removed];
 }
 
-/** The common prefix and suffix of the lists are kept. */
+/** Diffs two lists by position, after skipping their common prefix and suffix. */
 function diffLists(
   before: readonly Json[],
   after: readonly Json[],

@@ -1,4 +1,4 @@
-/** Replaces a range of a text. */
+/** A replacement of the characters from `start` to `end` with `text`. */
 export interface Splice {
   readonly start: number;
   readonly end: number;

@@ -35,7 +35,7 @@ export function findMismatches(at: Mismatch): readonly Mismatch[] {
   return items?.flatMap(findMismatches) ?? [at];
 }
 
-/** Returns `undefined` if desired items were removed or reordered. */
+/** Pairs the items of two lists. Returns `undefined` if desired items were removed or reordered. */
 function pairItems(
   path: FieldPath,
   live: readonly Json[],

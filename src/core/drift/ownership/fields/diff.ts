@@ -55,7 +55,7 @@ function diffAt(pair: Pair, shape: MergeShape | undefined): readonly Difference[
   return whole;
 }
 
-/** Returns `undefined` if the items have no unique keys. */
+/** Compares two lists item by item. Returns `undefined` if the items have no unique keys. */
 function diffLists(
   path: FieldPath,
   lists: { readonly before: readonly Json[]; readonly after: readonly Json[] },
@@ -88,8 +88,8 @@ interface Item {
 }
 
 /**
- * Indexes list items by the text of their path element, in order. Returns `undefined` if a key is
- * missing or duplicated.
+ * Indexes list items by `elementKey`, in order. Returns `undefined` if a key is missing or
+ * duplicated.
  */
 export function itemsByKey(
   list: readonly Json[],

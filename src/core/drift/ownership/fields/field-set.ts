@@ -18,7 +18,7 @@ export interface FieldNode {
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 export interface FieldSet {
-  /** Keyed by the `elementText` of each node. */
+  /** The nodes of one level, by `elementKey`. */
   readonly nodes: ReadonlyMap<string, FieldNode>;
 }
 
@@ -191,8 +191,9 @@ function combine(
 
 /**
  * Whether a set owns the path itself, an atomic ancestor of it, or something below it.
- * @param all The paths of all managers. An ancestor with children in any set is not atomic, even if
- * it is a leaf in `set`. That happens when a manager's last key in a map is removed.
+ *
+ * @param allOwned The paths of all managers. An ancestor with children in any set is not atomic,
+ * even if it is a leaf in `set`. That happens when a manager's last key in a map is removed.
  */
 export function ownsPath(set: FieldSet, path: FieldPath, all: FieldSet): boolean {
   if (nodeAt(set, path) !== undefined) return true;

@@ -10,7 +10,10 @@ import {
 } from "./field-set.ts";
 import { elementText, type ParsedElement, parseElement } from "./path.ts";
 
-/** Far deeper than any Kubernetes object. It keeps untrusted input from overflowing the stack. */
+/**
+ * The nesting limit, far deeper than any Kubernetes object. It keeps untrusted input from
+ * overflowing the stack.
+ */
 const DEPTH_MAX = 200;
 
 type ParsedFieldSet =
@@ -50,10 +53,13 @@ function parseMembers(
 
 const EMPTY_RESULT: ParsedFieldSet = { ok: true, value: EMPTY_SET };
 
-/** The key `.` marks its parent as a member, and is not a child. */
+/** The result for the key `.`, which marks its parent as a member and is not a child. */
 const SKIPPED: ParsedElement = { kind: "unknown" };
 
-/** Merges equivalent spellings of an element, such as merge keys in another order. */
+/**
+ * Adds a node, merging it with an equivalent element such as one with its merge keys in another
+ * order.
+ */
 function addNode(nodes: Map<string, FieldNode>, text: string, node: FieldNode): void {
   const other = nodes.get(text);
   nodes.set(text, other === undefined ? node : unionNodes(other, node));

@@ -31,8 +31,8 @@ interface ManagerEntries {
   /** The number of entries that could not be parsed. Their fields are unknown. */
   readonly undecodable: number;
   /**
-   * The object has no entries, because the list was reset or a cache or proxy dropped it. Nothing
-   * can be attributed.
+   * The object has no entries, because the list was reset or a cache or proxy dropped it. No field
+   * can be attributed to a manager.
    */
   readonly isStripped: boolean;
 }

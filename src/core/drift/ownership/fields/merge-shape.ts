@@ -52,7 +52,7 @@ function* nodesOf(sets: readonly FieldSet[]): Generator<FieldNode> {
   for (const set of sets) yield* set.nodes.values();
 }
 
-/** Shared by all leaves, which are most nodes. */
+/** The shape of every leaf. One instance is shared, because most nodes are leaves. */
 const LEAF: MergeShape = { ...shapeOf([]), isAtomic: true };
 
 function shapeOfNodes(nodes: readonly FieldNode[]): MergeShape {

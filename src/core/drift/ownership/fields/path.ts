@@ -26,12 +26,14 @@ export function fieldPath(names: readonly string[]): FieldPath {
  * children.
  */
 export type ParsedElement =
-  /** `text` is the canonical form, from `elementText`. */
+  /** `key` is the canonical form, from `elementKey`. */
   | { readonly kind: "element"; readonly element: PathElement; readonly text: string }
   | { readonly kind: "unknown" }
   | { readonly kind: "malformed"; readonly what: string };
 
-/** Keys that contain JSON are cached, because a cluster has few distinct ones. */
+/**
+ * Parses the `k:`, `v:` and `i:` keys. Results are cached, because a cluster has few distinct keys.
+ */
 const parseOtherOnce = memoizeByText(parseOther, { countMax: 10_000, lengthMax: 200 });
 
 /** Reads one FieldsV1 key: `f:name`, `k:{"name":"web"}`, `v:"text"`, `i:3`. */
@@ -53,8 +55,8 @@ function parseOther(text: string): ParsedElement {
 }
 
 /**
- * The canonical FieldsV1 key of an element. Equal elements give equal text, so it also serves as a
- * map key.
+ * The canonical FieldsV1 key of an element. Equal elements give equal strings, so it also serves as
+ * a map key.
  */
 export function elementText(element: PathElement): string {
   switch (element.kind) {

@@ -38,12 +38,15 @@ export interface AllowRule {
   readonly integration?: string;
 }
 
-/** Lockstep's own manager names, and the user's ownership settings. */
+/** Lockstep's field manager names, and the user's ownership settings. */
 export interface OwnershipRules extends KnownManagers {
   readonly allow: readonly AllowRule[];
-  /** `ownership.strict`. */
+  /** `ownership.strict`: disables inferred allowances and most catalogue rules. */
   readonly isStrict?: boolean;
-  /** `ownership.revert`. */
+  /**
+   * `ownership.revert`: path patterns for which catalogue rules and inferred allowances do not
+   * apply.
+   */
   readonly revertPaths?: readonly string[];
 }
 
@@ -51,17 +54,22 @@ export interface OwnershipRules extends KnownManagers {
  * How Lockstep treats a `managedFields` entry.
  *
  * - `own`: Lockstep's Apply entry.
- * - `apart`: a subresource whose fields Lockstep never owns, such as `status`.
- * - `legacy`: left by a client-side apply, `before-first-apply`, or an earlier name of Lockstep.
+ * - `subresource`: a subresource whose fields Lockstep never owns, such as `status`.
+ * - `legacy`: from a client-side apply, `before-first-apply`, or an earlier name of Lockstep.
  * - `other`: foreign, unless a rule allows it (`isAllowed`).
  */
-export type ManagerRole = "own" | "apart" | "legacy" | "other";
+export type ManagerRole = "own" | "subresource" | "legacy" | "other";
 
-/** @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#upgrading-from-client-side-apply-to-server-side-apply */
+/**
+ * The managers that own an object's fields before its first server-side apply.
+ *
+ * @see
+ * https://kubernetes.io/docs/reference/using-api/server-side-apply/#upgrading-from-client-side-apply-to-server-side-apply
+ */
 const LEGACY_MANAGERS: readonly string[] = ["kubectl-client-side-apply", "before-first-apply"];
 
 export function managerRoleOf(entry: ManagerEntry, rules: OwnershipRules): ManagerRole {
-  if (!isOfMainResource(entry)) return "apart";
+  if (!isOfMainResource(entry)) return "subresource";
   if (entry.subresource !== "") return "other";
   if (isOwnEntry(entry, rules.manager)) return "own";
   if (rules.renamedFrom.includes(entry.manager)) return "legacy";
@@ -143,7 +151,7 @@ function isAlwaysReverted(path: string, { revertPaths = [] }: OwnershipRules): b
 
 interface RuleTarget {
   readonly id: ObjectId;
-  /** From `formatPath`. */
+  /** The path as `formatPath` writes it. */
   readonly path: string;
   /** Git sets the path, and the entry has changed its value. */
   readonly isSetByGit?: boolean;
@@ -174,8 +182,9 @@ function ownsAnnotation({ fields }: ManagerEntry, key: string): boolean {
 }
 
 /**
- * Kubernetes' own controllers. Reverting their fields would only make them write those again. A
- * controller's manager name is its User-Agent up to the first slash, or is fixed in its source.
+ * Rules for Kubernetes' own controllers, which would only write their fields again after a revert.
+ * A controller's manager name is its User-Agent up to the first slash, or is fixed in its source.
+ *
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers
  */
 const BUILT_IN_RULES: readonly AllowRule[] = [
@@ -202,7 +211,8 @@ const BUILT_IN_RULES: readonly AllowRule[] = [
 ];
 
 /**
- * In the catalogue, the manager `*` matches any program, but not interactive tools such as kubectl.
+ * The catalogue's rules. There, the manager `*` matches any program, but not interactive tools such
+ * as kubectl.
  */
 const CATALOGUE_RULES: readonly AllowRule[] = CATALOGUE.flatMap(({ name, ownership }) =>
   (ownership?.allow ?? []).map(({ manager, operation, kinds = [], paths = [], ...rest }) => ({
@@ -215,7 +225,10 @@ const CATALOGUE_RULES: readonly AllowRule[] = CATALOGUE.flatMap(({ name, ownersh
   })),
 );
 
-/** `ownership.strict` keeps only the catalogue's rules for ECK, as in the first release. */
+/**
+ * The catalogue rules that still apply under `ownership.strict`: those for Elastic's operator
+ * (ECK).
+ */
 const STRICT_RULES = CATALOGUE_RULES.filter((rule) => rule.integration === ECK.name);
 
 function controller(name: string): AllowRule {

@@ -67,7 +67,10 @@ export function readDataWriters(body: JsonObject | undefined): readonly string[]
   return text === undefined ? [] : textsAt(parseJsonText(text)?.value);
 }
 
-/** Whether it is a Secret or ConfigMap without data. A TLS Secret must list its keys, so placeholders do not count. */
+/**
+ * Whether the manifest is a Secret or ConfigMap without data. Placeholder values do not count as
+ * data, because a TLS Secret must list its keys.
+ */
 export function declaresNoData(manifest: JsonObject): boolean {
   if (!isDataKind(manifest)) return false;
   const { kind } = idOf(manifest);
@@ -89,8 +92,8 @@ export function isPlaceholder(value: Json): boolean {
 }
 
 /**
- * Annotations count too, because programs record there what they wrote, and write it again if those
- * are removed.
+ * Whether the path is data, or an annotation of a program that owns data. Such programs track their
+ * writes in annotations, and write again if those are removed.
  */
 function isFilledData(entry: ManagerEntry, pointer: string): boolean {
   const isBookkeeping = matchesPattern("/metadata/annotations", pointer) && !isDeployTool(entry);
@@ -121,8 +124,8 @@ export function findControllerRole(
 }
 
 /**
- * The metadata that a controller may add to a built-in kind. Labels can grant rights, and any
- * editor can add a finalizer, so labels require writing the status.
+ * Whether a controller may add this metadata to a built-in kind. Labels can grant permissions and
+ * any editor can add a finalizer, so only a controller that writes the status may add labels.
  */
 function isControllerMetadata(pointer: string, role: ControllerRole): boolean {
   return (
@@ -137,7 +140,10 @@ function isControllerMetadata(pointer: string, role: ControllerRole): boolean {
  */
 const MEANINGFUL_WHEN_EMPTY = /selector$|^labels$|^annotations$/i;
 
-/** Go clients serialize unset struct fields, so an update of the whole object adds members such as `auth: {}`. */
+/**
+ * Whether the field is an empty value that an Update added. Go clients serialize unset struct
+ * fields, which adds members such as `auth: {}`.
+ */
 function isEmptyMember(entry: ManagerEntry, path: FieldPath, live: JsonObject): boolean {
   if (entry.operation !== "Update" || isDeployTool(entry)) return false;
   if (path.some((each) => each.kind === "field" && MEANINGFUL_WHEN_EMPTY.test(each.name))) {

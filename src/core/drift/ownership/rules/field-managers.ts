@@ -26,7 +26,7 @@ export function matchesManager(pattern: ManagerPattern, manager: string): boolea
   }
 }
 
-/** Name prefixes of command lines, consoles, browsers and scripts. */
+/** Manager name prefixes of command-line tools, consoles, browsers and scripts. */
 const PEOPLE: readonly string[] = [
   "kubectl",
   "k9s",
@@ -37,7 +37,7 @@ const PEOPLE: readonly string[] = [
   "node-fetch",
 ];
 
-/** Whether a person is behind a field manager, judging by its name and `reports.people`. */
+/** Whether a field manager is probably a person, going by its name and `reports.people`. */
 export function isPersonLike(manager: string, people: readonly ManagerPattern[]): boolean {
   return (
     manager === "oc" ||
@@ -78,7 +78,7 @@ export interface KnownManagers {
    * migrated too.
    */
   readonly renamedFrom: readonly string[];
-  /** `reports.people`. */
+  /** `reports.people`: further manager names that count as people. */
   readonly people?: readonly ManagerPattern[];
 }
 

@@ -25,14 +25,16 @@ export function isNeverTouched(id: ObjectId, path: string, options: NeverTouched
   );
 }
 
-/** The first segment of a path, such as `spec`. No pattern in the list has a wildcard there. */
+/**
+ * The first segment of a path, such as `spec`. No pattern in `NEVER_TOUCHED` has a wildcard there.
+ */
 function rootOf(path: string): string {
   const end = path.indexOf("/", 1);
   return path.slice(1, end < 0 ? path.length : end);
 }
 
 interface NeverTouched {
-  /** The default is every kind. */
+  /** The kinds that the paths apply to. The default is every kind. */
   readonly kinds?: readonly string[];
   readonly paths: readonly string[];
 }
@@ -58,13 +60,16 @@ export const CA_BUNDLE_PATHS: ReadonlyMap<string, string> = new Map([
 const TEMPLATES = ["/spec/template", "/spec/jobTemplate/spec/template"];
 
 /**
+ * The paths that are preserved when Git does not set them.
+ *
  * The tracking keys of Argo CD and Flux, such as `argocd.argoproj.io/tracking-id` and
- * `app.kubernetes.io/instance`, are left out on purpose. Those tools delete objects that have their
+ * `app.kubernetes.io/instance`, are omitted on purpose. Those tools delete objects that have their
  * keys and are not in their Git. So the first sync removes the keys, and the status names the other
  * tool.
  *
  * Service mesh sidecars and VerticalPodAutoscaler resources need no entry. They are set on pods, or
  * by a webhook and so without an owner.
+ *
  * @see https://istio.io/latest/docs/setup/additional-setup/sidecar-injection/
  * @see https://kubernetes.io/docs/concepts/workloads/autoscaling/vertical-pod-autoscale/
  */
@@ -210,6 +215,7 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
     kinds: ["PersistentVolumeClaim", "PersistentVolume"],
     paths: ["/metadata/annotations/pv.kubernetes.io~1*"],
   },
+  // The selector and labels that the server generates for a Job.
   // https://kubernetes.io/docs/concepts/workloads/controllers/job/#pod-selector
   {
     kinds: ["Job.batch"],
@@ -236,7 +242,10 @@ function inTemplates(path: string): readonly string[] {
   return TEMPLATES.map((template) => `${template}${path}`);
 }
 
-/** Every path of every object is looked up, so the list is indexed by kind and root. */
+/**
+ * `NEVER_TOUCHED` indexed by kind and first path segment, because every path of every object is
+ * looked up.
+ */
 const PATTERNS_BY_KIND = new Map(
   NEVER_TOUCHED.flatMap(({ kinds = [] }) => kinds).map((kind) => [kind, patternsByRoot(kind)]),
 );

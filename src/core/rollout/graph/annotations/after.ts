@@ -87,7 +87,10 @@ function findMistypedKind(
 
 const ORIGIN = `annotation:${CONTROL_KEYS.after}`;
 
-/** kubectl accepts `kibana` for `Kibana`, but as an ID it would name a kind that does not exist. */
+/**
+ * Detects a lower-case kind such as `kibana`. kubectl accepts that for `Kibana`, but an object id
+ * does not.
+ */
 function findWrongCase(target: ObjectId, set: ObjectSet): readonly AnnotationError[] {
   const written = kindKey(target);
   if (/^[A-Z]/.test(written) || set.byKind.has(written)) return [];
@@ -189,8 +192,9 @@ function parseSuffix(text: string): AfterItem["gate"] | undefined {
 }
 
 /**
- * RBAC names may be any path segment (`system:node`, `anna@example.org`). Other names must be DNS
- * names, which catches a second `@` or a missing comma.
+ * Whether an id's namespace and name are valid. RBAC names may be any path segment (`system:node`,
+ * `anna@example.org`). Other names must be DNS names, which catches a second `@` or a missing
+ * comma.
  *
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/
  */

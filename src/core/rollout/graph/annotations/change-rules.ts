@@ -9,7 +9,10 @@ import { type AnnotationError, annotationProblem, readAnnotation } from "./annot
 const GROUP_KEY = "kapp.k14s.io/change-group";
 const RULE_KEY = "kapp.k14s.io/change-rule";
 
-/** A rule creates an edge to each member of its group, so the number of edges can be quadratic. */
+/**
+ * The most edges that change rules may create. A rule adds one for each member of its group, so the
+ * number can be quadratic.
+ */
 const EDGES_MAX = 100_000;
 
 /**

@@ -5,7 +5,7 @@ import { suggestionText, suggestKey } from "../../../model/base/spelling.ts";
 import type { ObjectProblem, ObjectSet } from "../model/object-set.ts";
 import { type AnnotationError, annotationProblem, readAnnotation } from "./annotation.ts";
 
-/** YAML 1.1 reads an unquoted `off` as false. */
+/** A hint for annotations that accept `off`, which YAML 1.1 reads as false unless it is quoted. */
 const QUOTE_HINT = '; quote "off", because YAML reads it as false otherwise';
 
 /** Lockstep's annotations that accept only certain values. */

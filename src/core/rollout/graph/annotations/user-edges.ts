@@ -102,7 +102,10 @@ function reverse({ dependent, target }: EdgeIds): EdgeIds {
   return { dependent: target, target: dependent };
 }
 
-/** Compares wave numbers, because wave edges connect only neighbouring waves. */
+/**
+ * Whether the target is in a later sync wave than the dependent. It compares wave numbers, because
+ * wave edges connect only neighbouring waves.
+ */
 function contradictsWaves(waves: Waves, { dependent, target }: Edge): boolean {
   const own = waves.get(objectKey(dependent));
   const other = waves.get(objectKey(target));

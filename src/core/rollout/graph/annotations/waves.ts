@@ -20,7 +20,8 @@ import { annotationProblem, readAnnotation } from "./annotation.ts";
 const KEY = "argocd.argoproj.io/sync-wave";
 
 /**
- * Each object waits for every object of the previous wave, so the number of edges can be quadratic.
+ * The most edges that waves may create. Each object waits for every object of the previous wave, so
+ * the number can be quadratic.
  */
 const EDGES_MAX = 100_000;
 
@@ -89,9 +90,9 @@ function withPrerequisitesFirst(set: ObjectSet, written: Waves): Waves {
       name: id.namespace,
     });
     const crd = crds.get(kindKey(id));
-    for (const root of [namespace, crd && objectKey(crd)]) {
-      const present = root === undefined ? undefined : earliest.get(root);
-      if (root !== undefined && present !== undefined) earliest.set(root, Math.min(present, wave));
+    for (const key of crd === undefined ? [namespace] : [namespace, objectKey(crd)]) {
+      const currentWave = earliest.get(key);
+      if (currentWave !== undefined) earliest.set(key, Math.min(currentWave, wave));
     }
   }
   return earliest;

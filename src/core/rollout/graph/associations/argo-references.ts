@@ -4,9 +4,10 @@ import { type Json, textAt, valueAt } from "../../../model/object/json.ts";
 export type ArgoSelector = "AnalysisTemplateRef" | "IstioVirtualService";
 
 /**
- * Rewrites such a reference to `kind`, `namespace` and `name`.
+ * Converts an Argo Rollouts reference to `kind`, `namespace` and `name`.
  *
- * @see https://github.com/argoproj/argo-rollouts/blob/HEAD/utils/istio/istio.go for the form `name.namespace`
+ * @see https://github.com/argoproj/argo-rollouts/blob/HEAD/utils/istio/istio.go for the form
+ * `name.namespace`
  */
 export function toPlainReference(value: Json, selector: ArgoSelector): Json {
   if (selector === "AnalysisTemplateRef") {

@@ -7,7 +7,8 @@ import { parseKind } from "../../../model/object/object-id.ts";
 import type { Edge } from "../model/edge.ts";
 
 /**
- * How a field is read. `source` marks a Secret or ConfigMap reference from `secrets.references`.
+ * The format of a reference field. `source` marks a Secret or ConfigMap reference from
+ * `secrets.references`.
  */
 export type SelectorName = NonNullable<AssociationEntry["selector"]> | "source";
 
@@ -15,11 +16,11 @@ export type SelectorName = NonNullable<AssociationEntry["selector"]> | "source";
 export interface Association
   extends Pick<ReferenceEntry, "namespace" | "annotation">,
     Pick<Edge, "compare" | "informational" | "unknownVersion" | "trust"> {
-  /** Kind key or pattern of the dependent: `Kibana.kibana.k8s.elastic.co`. */
+  /** The dependent's `Kind.group`, or a pattern: `Kibana.kibana.k8s.elastic.co`. */
   readonly kind: string;
   /** Path of the reference with `[]` after lists: `spec.remoteClusters[].elasticsearchRef`. */
   readonly field: string;
-  /** Kind key of the target, unless the reference has a `kind` of its own. */
+  /** The target's `Kind.group`, unless the reference has a `kind` of its own. */
   readonly target: string;
   /** `lockstep`, `rolled-out`, `ready`, `exists`, or a semver range. */
   readonly gate: string;
@@ -28,17 +29,17 @@ export interface Association
   readonly optional?: boolean | undefined;
   readonly selector?: SelectorName | undefined;
   /**
-   * For Secret and ConfigMap references: whether the dependent may carry its target's uid label.
+   * For Secret and ConfigMap references: whether the dependent gets a label with the target's uid.
    */
   readonly uidLabel?: boolean;
 }
 
-/** An association and how its field is read. */
+/** An association whose `selector` default is filled in. */
 export interface ResolvedAssociation extends Association {
   readonly selector: SelectorName;
 }
 
-/** The active associations, by kind key of the dependent. */
+/** The enabled associations, by the dependent's `Kind.group`. */
 export interface AssociationIndex {
   get(kind: string): readonly ResolvedAssociation[];
   has(kind: string): boolean;
@@ -63,8 +64,9 @@ const indexBuiltIn = once(() => {
 });
 
 /**
- * The catalogue's associations with those of the configuration. A configured entry replaces the built-in ones of the
- * same kind and field, and `enabled: false` leaves it out. Each kind is resolved at its first use.
+ * Indexes the catalogue's associations and the configured ones. A configured entry replaces the
+ * built-in ones of the same kind and field, and `enabled: false` removes them. Each kind is
+ * resolved on first use.
  */
 export function indexAssociations(configured: readonly Association[]): AssociationIndex {
   const resolved = new Map<string, readonly ResolvedAssociation[]>();
@@ -108,7 +110,7 @@ function overrideKeyOf({ field, selector }: Association): string {
   return `${selector === "source" ? "source" : "association"} ${field}`;
 }
 
-/** An entry of `secrets.references` as one association for each kind and field. */
+/** Expands an entry of `secrets.references` to one association for each kind and field. */
 export function expandReference(entry: ReferenceEntry): readonly ResolvedAssociation[] {
   const { kinds, secrets = [], configMaps = [], uidLabel = true, enabled = true } = entry;
   const common = {
@@ -127,7 +129,10 @@ export function expandReference(entry: ReferenceEntry): readonly ResolvedAssocia
   ]);
 }
 
-/** The sorted kind keys whose associations can have a `lockstep` edge to the kind `target`. */
+/**
+ * The kinds (`Kind.group`) whose associations can have a `lockstep` edge to the kind `target`,
+ * sorted.
+ */
 export function findDependentKinds(
   target: string,
   associations: readonly Association[],
@@ -140,7 +145,10 @@ export function findDependentKinds(
   return [...new Set(kinds)].toSorted();
 }
 
-/** A reference's own `kind` can choose another kind of the target's group. */
+/**
+ * Whether an association can point to this kind. With the selector `any`, a reference may name any
+ * kind in the target's group.
+ */
 function mayReferTo({ target, selector }: ResolvedAssociation, kind: string): boolean {
   return (
     target === kind || (selector === "any" && parseKind(target).group === parseKind(kind).group)

@@ -121,7 +121,10 @@ function edgesOf(field: Field, reference: Reference): readonly Edge[] {
   return [{ ...edgeTo(field, secret), external: field.entry.target }];
 }
 
-/** A field can have one association for each kind that it may name. */
+/**
+ * Whether another association of the same field handles this kind. A field can have one for each
+ * kind that it may name.
+ */
 function hasOwnEntry({ entry, entries }: Field, kind: string): boolean {
   return (
     kind !== entry.target &&
@@ -156,8 +159,8 @@ function secretOf({ object }: Field, name: string): ObjectId {
 }
 
 /**
- * The dependent's pods present the client certificate, so its Secret is in the dependent's
- * namespace.
+ * The edge to the Secret with the reference's client certificate, if it is in Git. The Secret is in
+ * the dependent's namespace.
  */
 function certificateEdges(field: Field, reference: Reference): readonly Edge[] {
   const target = secretOf(field, reference.clientCertificateSecretName);

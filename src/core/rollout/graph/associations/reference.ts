@@ -8,7 +8,9 @@ export interface Reference {
   readonly name: string;
   /** The target's namespace. Empty means the dependent's. */
   readonly namespace: string;
-  /** A Secret that describes a target outside the cluster. It excludes `name`. */
+  /**
+   * A Secret that describes a target outside the cluster. It cannot be set together with `name`.
+   */
   readonly secretName: string;
   /** The Secret with the client certificate that the dependent presents to its target. */
   readonly clientCertificateSecretName: string;
@@ -39,7 +41,10 @@ const FIELDS = [
   "clientCertificateSecretName",
 ] as const satisfies readonly (keyof Fields)[];
 
-/** Each selector type allows this many of the first entries of `FIELDS`. */
+/**
+ * How many of the leading `FIELDS` each selector type allows. The capitalized names are Go types of
+ * Elastic's operator.
+ */
 const FIELD_COUNT: Readonly<Record<Selector, number>> = {
   name: 1,
   LocalObjectSelector: 3,
@@ -49,7 +54,10 @@ const FIELD_COUNT: Readonly<Record<Selector, number>> = {
   any: 5,
 };
 
-/** Reads one reference by the rules of its selector (the Elastic operator's own admission rules). */
+/**
+ * Parses and validates one reference. The rules are those of the Elastic operator's admission
+ * webhook.
+ */
 export function readReference(written: FieldValue, selector: Selector): ReadReference {
   if (selector === "any" && typeof written.value === "string") {
     return { ok: true, reference: fieldsOf({ name: written.value }) };

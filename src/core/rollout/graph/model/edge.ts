@@ -18,9 +18,12 @@ export interface Edge {
   readonly dependent: ObjectId;
   readonly target: ObjectId;
   readonly gate: Gate;
-  /** `association:spec.elasticsearchRef`, `annotation:lockstep.dev/after`, `structure:Namespace`. */
+  /**
+   * Where the edge comes from: `association:spec.elasticsearchRef`, `annotation:lockstep.dev/after`
+   * or `structure:Namespace`.
+   */
   readonly origin: string;
-  /** Shown, never waited for. */
+  /** The edge is displayed, but the dependent does not wait for it. */
   readonly informational: boolean;
   /** How versions of a `lockstep` edge compare: full semver, or major and minor only. */
   readonly compare: "full" | "minor";
@@ -29,8 +32,8 @@ export interface Edge {
   /** `pods`: trust the visible pods when `status.version` lags behind them. */
   readonly trust: "status" | "pods";
   /**
-   * For a target outside the cluster, its kind (`Kibana.kibana.k8s.elastic.co`), and `target` is
-   * the Secret that describes it. Otherwise empty.
+   * The kind of a target outside the cluster (`Kibana.kibana.k8s.elastic.co`), or empty. If set,
+   * `target` is the Secret that describes it.
    */
   readonly external: string;
   /** Dropped if it is part of a dependency cycle. */
@@ -39,7 +42,10 @@ export interface Edge {
 
 /** The dependency graph of a set of objects. */
 export interface Graph {
-  /** Absent without sync waves. `overridden`: the pairs (`pairOf`) for which `lockstep.dev/after` decides. */
+  /**
+   * Each object's sync wave, and the pairs (`edgeKey`) whose order `lockstep.dev/after` overrides.
+   * Absent if no object declares a wave.
+   */
   readonly waves?: {
     readonly byObject: ReadonlyMap<ObjectKey, number>;
     readonly overridden: ReadonlySet<string>;
@@ -51,7 +57,7 @@ export interface Graph {
    * the set do not count.
    */
   readonly tiers: ReadonlyMap<ObjectKey, number>;
-  /** Each a list `A, B, …` in which each waits for the next and the last for the first. */
+  /** In each cycle, every object waits for the next, and the last waits for the first. */
   readonly cycles: readonly Cycle[];
   /** Objects that declare no version although a gate needs one. */
   readonly unversioned: ReadonlySet<ObjectKey>;
@@ -67,7 +73,7 @@ export interface Graph {
 
 export interface Cycle {
   readonly ids: readonly ObjectId[];
-  /** For messages: `A → B (annotation:…) → A (association:…)`. */
+  /** The cycle as shown in messages: `A → B (annotation:…) → A (association:…)`. */
   readonly text: string;
 }
 
@@ -96,7 +102,7 @@ export function gateText(gate: Gate): string {
 }
 
 /**
- * The inverse of `gateText`.
+ * The inverse of `formatGate`.
  *
  * @returns `undefined` unless the text is a gate name or a semver range. The empty string is
  * rejected, although semver reads it as "any version".
@@ -168,8 +174,9 @@ const STRICTNESS: Readonly<Record<Gate["kind"], number>> = {
   lockstep: 5,
 };
 
+/** An edge's rank when edges are merged. Every informational edge ranks below every gated one. */
 function strictness({ informational, gate }: Edge): number {
-  return informational ? STRICTNESS[gate.kind] - 10 : STRICTNESS[gate.kind];
+  return STRICTNESS[gate.kind] - (informational ? STRICTNESS.lockstep : 0);
 }
 
 /** An edge with its sort keys precomputed. */
@@ -195,7 +202,10 @@ function compareKeyed(a: Keyed, b: Keyed): number {
   );
 }
 
-/** An object's position in a rollout. A stage is one weight or wave of one phase. */
+/**
+ * An object's position in a rollout with hooks. A stage is one hook weight or sync wave within one
+ * hook phase.
+ */
 export interface RolloutPosition {
   readonly key: ObjectKey;
   readonly id: ObjectId;
@@ -206,7 +216,7 @@ export interface RolloutPosition {
 export interface HookOrder {
   /** Every object of the stack, by stage. Within a stage, targets come before their dependents. */
   readonly stages: readonly (readonly RolloutPosition[])[];
-  /** Main objects that are applied early because a hook needs them. */
+  /** Objects other than hooks that are applied early because a hook needs them. */
   readonly early: ReadonlySet<ObjectKey>;
   /** The edges of the graph without those of `findHookEdges`. */
   readonly edges: readonly Edge[];

@@ -51,19 +51,16 @@ export function selfReferenceWarning({ id, where }: GraphObject, key: string): W
 
 /** The objects in Git, indexed by id, kind and label so that finding edges is not quadratic. */
 export interface ObjectSet {
-  /** Objects that sync waves leave out, because hooks determine their order. */
+  /** Objects that sync waves do not apply to, because hooks determine their order. */
   readonly exemptFromWaves?: ReadonlySet<ObjectKey>;
   /** Sorted by key. */
   readonly objects: readonly GraphObject[];
   readonly byKey: ReadonlyMap<ObjectKey, GraphObject>;
-  /** Keys are kind keys; each list is sorted by key. */
+  /** The objects by `Kind.group`. Each list is sorted by key. */
   readonly byKind: ReadonlyMap<string, readonly GraphObject[]>;
-  /** The objects of a kind key by their own labels. */
+  /** The label index of the objects of one `Kind.group`. */
   readonly labelled: (kind: string) => LabelIndex<GraphObject>;
-  /**
-   * The caller's answer if it has one, and otherwise the scope inferred from the set's CRDs and
-   * objects.
-   */
+  /** A kind's scope from the caller, or else inferred from the set's CRDs and objects. */
   readonly scopeOf: ScopeOf;
   /** Whether objects of the revision are missing, because their files cannot be read. */
   readonly isPartial: boolean;

@@ -5,15 +5,15 @@ interface Visit<Node> {
   readonly node: Node;
   readonly successors: Iterator<Node>;
   readonly order: number;
-  /** Tarjan's low-link: the lowest `order` reachable from here through open nodes. */
+  /** Tarjan's low-link: the lowest `index` reachable from here through nodes on the stack. */
   low: number;
-  /** Not yet assigned to a component. */
+  /** The node is not yet assigned to a component. */
   isOpen: boolean;
 }
 
 /**
- * The strongly connected components, each after all components that it leads to. A component of one node is no cycle.
- * Iterative, so that a chain of any length fits; linear in nodes and edges.
+ * Finds the strongly connected components in reverse topological order, in linear time. It is
+ * iterative, so that a long chain cannot overflow the stack.
  *
  * @see https://doi.org/10.1137/0201010 (Tarjan 1972)
  */

@@ -9,7 +9,7 @@ const CYCLES_MAX = 10;
  * is a shortest cycle through one member, and starts at its smallest key.
  *
  * @param members The component's keys, sorted.
- * @param linksOf The links of a member, sorted by target.
+ * @param edgesOf The edges of a member, sorted by target.
  */
 export function findCycles<L extends EdgeIds>(
   members: readonly ObjectKey[],

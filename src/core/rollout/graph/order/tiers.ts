@@ -7,7 +7,7 @@ import { describeCycles } from "./cycles.ts";
 export interface CyclicComponent {
   /** Sorted by key. */
   readonly members: readonly ObjectKey[];
-  /** Never empty. */
+  /** At least one cycle. */
   readonly cycles: readonly Cycle[];
 }
 

@@ -75,12 +75,12 @@ const POD_SELECTING_KINDS = [
   "APIService.apiregistration.k8s.io",
 ];
 
-/** Kinds that those objects reference by name rather than by labels. */
+/** The kinds that `POD_SELECTING_KINDS` reference by name rather than by labels. */
 const NAMED_KINDS: ReadonlySet<string> = new Set(["Namespace", "Service"]);
 
 /**
- * Whether the edge rests only on a label selector, so that any other matching object would do as
- * well.
+ * Whether the edge comes only from a label selector, so that any other matching object could
+ * replace its target.
  */
 export function isFoundByLabels({ dependent, target, origin }: Edge): boolean {
   return (
@@ -110,7 +110,10 @@ function findBackends(
     .map((workload) => ({ id: workload.id, gate }));
 }
 
-/** A PodDisruptionBudget comes after the workloads whose pods it selects; in `policy/v1` an empty selector means all. */
+/**
+ * The workloads whose pods a PodDisruptionBudget selects. In `policy/v1` an empty selector selects
+ * all.
+ */
 function findBudgetWorkloads(
   { id, body }: GraphObject,
   pods: WorkloadIndex,
@@ -134,8 +137,8 @@ const SETUP_KINDS: readonly string[] = [
 const ORIGIN = "structure:pod-setup";
 
 /**
- * Orders workloads after what affects their pods without being named by them: the LimitRanges of their namespace, which
- * only apply to new pods, and the bindings of their ServiceAccount.
+ * Orders workloads after objects that affect their pods without being referenced: the LimitRanges
+ * of their namespace, which apply only to new pods, and the bindings of their ServiceAccount.
  */
 export function findPodSetupEdges(set: ObjectSet): readonly Edge[] {
   const setup = SETUP_KINDS.flatMap((kind) => set.byKind.get(kind) ?? []).flatMap((object) => {
@@ -159,7 +162,10 @@ export function findPodSetupEdges(set: ObjectSet): readonly Edge[] {
     );
 }
 
-/** Such an edge only sets an order: the workload can run without its target. */
+/**
+ * Whether the edge comes from `findPodSetupEdges`. It only sets an order: the workload can run
+ * without its target.
+ */
 export function isPodSetup({ origin }: Edge): boolean {
   return origin === ORIGIN;
 }

@@ -14,7 +14,7 @@ import type { GraphObject } from "../model/object-set.ts";
 export interface Prerequisite {
   readonly id: ObjectId;
   readonly gate: Extract<Gate["kind"], "exists" | "ready">;
-  /** Waited for even if something other than this stack creates it. */
+  /** The dependent waits for it even if it is not in Git. */
   readonly countsOutsideGit?: boolean;
 }
 
@@ -94,9 +94,11 @@ function ofIngress({ id, body }: GraphObject): readonly Prerequisite[] {
 }
 
 /**
- * The token controller deletes a token Secret whose ServiceAccount does not exist.
+ * The ServiceAccount of a token Secret. The token controller deletes the Secret if the account does
+ * not exist.
  *
- * @see https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/#token-controller
+ * @see
+ * https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/#token-controller
  */
 function ofToken({ id, body }: GraphObject): readonly Prerequisite[] {
   if (textAt(body, "type") !== "kubernetes.io/service-account-token") return [];
@@ -107,7 +109,7 @@ function ofToken({ id, body }: GraphObject): readonly Prerequisite[] {
   }));
 }
 
-/** The endpoints controller deletes Endpoints that have no Service of the same name. */
+/** The Service with the same name. The endpoints controller deletes Endpoints that have none. */
 function ofEndpoints({ id }: GraphObject): readonly Prerequisite[] {
   return prerequisite({ ...id, kind: "Service" }, id.name);
 }
@@ -122,7 +124,10 @@ function ofStatefulSet(object: GraphObject): readonly Prerequisite[] {
   );
 }
 
-/** A webhook that names no failurePolicy fails closed: `Fail` is the default of `admissionregistration.k8s.io/v1`. */
+/**
+ * The Services of fail-closed webhooks. `Fail` is the default `failurePolicy` in
+ * `admissionregistration.k8s.io/v1`.
+ */
 function ofWebhooks({ body }: GraphObject): readonly Prerequisite[] {
   return listAt(body, "webhooks")
     .filter((webhook) => (textAt(webhook, "failurePolicy") ?? "Fail") === "Fail")
@@ -130,8 +135,8 @@ function ofWebhooks({ body }: GraphObject): readonly Prerequisite[] {
 }
 
 /**
- * Until its policy exists, the API server accepts a binding with parameters only from a user who
- * may read every kind.
+ * The policy of a binding with parameters. Until it exists, the API server accepts the binding only
+ * from a user who may read every kind.
  */
 function ofPolicyBinding({ id, body }: GraphObject): readonly Prerequisite[] {
   if (objectAt(body, "spec", "paramRef") === undefined) return [];

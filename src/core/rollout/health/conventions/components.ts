@@ -18,7 +18,10 @@ import {
 } from "./fields.ts";
 import { isBadWord, type Meaning, meaningOf, type Signal } from "./vocabulary.ts";
 
-/** Fields about past or side work, which may have failed without harm to the object. */
+/**
+ * Status fields about past or auxiliary work, such as backups, whose failure does not make the
+ * object unhealthy.
+ */
 const HISTORY =
   /conditions|constraints|history|attempts|backup|events|jobs|revisions|runs|snapshot|transitions|upgrades/i;
 const FLAGS = ["ready", "healthy", "synced", "applied", "enforced"];
@@ -30,6 +33,7 @@ interface Component {
   readonly steps: readonly Step[];
 }
 
+/** The components, grouped by the status field that contains them. */
 type Groups = readonly (readonly Component[])[];
 
 export function readComponentCounts(groups: Groups, object: JsonObject): readonly Signal[] {
@@ -39,8 +43,8 @@ export function readComponentCounts(groups: Groups, object: JsonObject): readonl
 }
 
 /**
- * `waiting` means that a component is clearly unhealthy. `unknown` is any other state that is not
- * clearly ready.
+ * The health signals of the components. `waiting` means that one is clearly unhealthy, and
+ * `unknown` is any other state that is not clearly ready.
  */
 export function readComponents(groups: Groups, object: JsonObject): readonly Signal[] {
   const generation = numberAt(object, "metadata", "generation") ?? 0;
@@ -88,7 +92,7 @@ function readComponent({ body, steps }: Component, generation: number): readonly
   });
 }
 
-/** `undefined` if the field is not about health. */
+/** What a component's field indicates, or `undefined` if it is not about health. */
 function meaningOfField(key: string, value: Json, generation: number): Meaning | undefined {
   if (MAIN_KEYS.includes(key)) return meaningOfState(typeof value === "string" ? value : "");
   if (FLAGS.includes(key)) return meaningOfFlag(key, flagOf(value));

@@ -16,29 +16,35 @@ import {
   wordsOf,
 } from "./vocabulary.ts";
 
-/** These must be true even if `Ready` is, because `Ready` may describe the previous spec. */
+/**
+ * Condition types that must be true even if `Ready` is, because `Ready` may describe the previous
+ * spec.
+ */
 const REQUIRED =
   /^(?:Ready|Available|Healthy|Synced|Reconciled|UpToDate|Valid|Accepted|Programmed|ResolvedRefs)$/i;
-/** These must not be false, even if `Ready` is true. */
+/** Condition types that must not be false, even if `Ready` is true. */
 const REQUIRED_PART =
   /(?:Applied|Healthy|Reconciled|Synced|Updated|UpToDate|^Configured|^Stable|^ReconcileSucce\w+)$/;
-/** These must be true, but do not prove readiness. */
+/** Condition types that must be true, but do not prove readiness. */
 const EARLY_STEP = /^(?:Approved|Created|Initialized|Scheduled|Validated)$/;
-/** False for an idle or finished object too. */
+/** Condition types that may be false, as they are for an idle or finished object. */
 const OPTIONAL = /(?:Active|Enabled|Running|Idle|InUse|Upgraded)$/;
-/** An available update does not affect the health of the running version. */
+/** Condition types that announce an available update, which does not affect health. */
 const UPDATE_NOTICE = /(?:Update|Upgrade|Version)s?Available$/;
 /** Reasons that mark a disabled feature. */
 const SWITCHED_OFF = /Disabled|Skipped|Not(?:Applicable|Enabled|Needed|Requested|Required|Used)/;
-/** Operators leave these true as a record of the first start. */
+/** Condition types that operators leave true as a record of the first start. */
 const FIRST_START = /^(?:Creating|Initializing|(?:Provisioning|Installation)Started)$/;
 const ENDINGS = ["Complete", "Completed", "Succeeded", "Successful"];
 
-/** Most other error reasons also occur while an object waits for another one. */
+/**
+ * Reasons that mean a permanent failure. Most other error reasons also occur while an object waits
+ * for another one.
+ */
 const FINAL_REASON = /^Failed$|^Errored$|Invalid|Terminal|Fatal|Permanent|DeadlineExceeded/;
 
 interface Condition {
-  /** Without a prefix such as `example.com/`. */
+  /** The type without a prefix such as `example.com/`. */
   readonly type: string;
   readonly status: string;
   readonly reason: string;
@@ -76,13 +82,16 @@ export function hasSummaryCondition(status: JsonObject): boolean {
   return ["Ready", "Available", "Healthy", "Active"].some((type) => isTrue(conditions.get(type)));
 }
 
-/** Operators built on Ansible write this while their playbook runs, and change the reason when it has succeeded. */
+/**
+ * Whether `Running` is true with the reason `Running`. Ansible-based operators set that while their
+ * playbook runs, and change the reason on success.
+ */
 export function mayBeFirstRun(status: JsonObject): boolean {
   const running = latestConditions(status).get("Running");
   return isTrue(running) && textAt(running, "reason") === "Running";
 }
 
-/** Some operators append to the list instead of updating it. */
+/** The last condition of each type. Some operators append to the list instead of updating it. */
 function latestConditions(parent: Json): ReadonlyMap<string, Json> {
   return new Map(listAt(parent, "conditions").map((each) => [textAt(each, "type") ?? "", each]));
 }
@@ -103,7 +112,9 @@ function readList(parent: Json, kind: string): readonly Signal[] {
       severity: textAt(written, "severity") ?? "",
     };
     if (UPDATE_NOTICE.test(type)) return [];
-    const meaning = (isTrue(written) ? meaningIfTrue : meaningUnlessTrue)(condition, context);
+    const meaning = isTrue(written)
+      ? meaningIfTrue(condition, context)
+      : meaningUnlessTrue(condition, context);
     return meaning === "unknown" ? [] : [{ meaning, message: describeCondition(type, written) }];
   });
 }
@@ -125,12 +136,15 @@ function meaningIfTrue(condition: Condition, context: Context): Meaning {
   }
 }
 
-/** Some operators leave a condition true after the work that it names. */
+/**
+ * Whether a true condition describes work that has already finished. Some operators never reset
+ * such conditions.
+ */
 function isLeftOver({ type, reason }: Condition, { kind, isReady, hasEnded }: Context): boolean {
   if (type === "Running") return hasEnded && reason !== "Running";
   if (isReady && FIRST_START.test(type)) return true;
   if (!isWorkInProgress(type)) return false;
-  // As with Progressing on a Deployment, the reason may say that the work is done.
+  // As with Progressing on a Deployment, the reason may show that the work is done.
   const isDone =
     type === "Progressing"
       ? meaningOf(reason, kind) === "ready"

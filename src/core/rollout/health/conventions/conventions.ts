@@ -77,7 +77,10 @@ export function readSignals(rollout: RolloutStatus): readonly Signal[] {
   return parts.every(({ meaning }) => meaning === "ready") ? parts : [];
 }
 
-/** Generated CRDs often have a status subresource with no fields, and older ones a phase without the subresource. */
+/**
+ * Whether the kind is expected to report a status. Generated CRDs often have a status subresource
+ * with no fields, and older ones have a phase without the subresource.
+ */
 function expectsStatus({ facts: { hasStatusSubresource, statusSchema } }: RolloutStatus): boolean {
   if (statusSchema === undefined) return hasStatusSubresource;
   const { fields, isOpen } = statusSchema;
@@ -86,7 +89,10 @@ function expectsStatus({ facts: { hasStatusSubresource, statusSchema } }: Rollou
     : fields.includes("phase") || fields.includes("state");
 }
 
-/** Names fields without their values, since some operators keep credentials in the status. */
+/**
+ * Lists the status's conditions and field names. Values are omitted, because some operators keep
+ * credentials there.
+ */
 function outline(object: JsonObject): string {
   const keys = Object.keys(objectAt(object, "status") ?? {}).filter((key) => key !== "conditions");
   const parts = [...conditionsOf(object), ...keys].slice(0, QUOTED_FIELDS_MAX);
@@ -120,8 +126,8 @@ const TARGET_VERSIONS = ["targetVersion", "desiredVersion"];
 const CURRENT_VERSIONS = ["currentVersion", "observedVersion", "version"];
 
 /**
- * Without a status subresource, each status write bumps the generation, so these fields would
- * always lag.
+ * Signals for generation fields that lag behind the spec. They are skipped without a status
+ * subresource, because each status write then bumps the generation.
  */
 function readGenerations({ object, facts }: RolloutStatus): readonly Signal[] {
   if (!facts.hasStatusSubresource) return [];
@@ -171,7 +177,7 @@ function isAcknowledgement({ object, facts: { statusSchema } }: RolloutStatus): 
     (value) =>
       (typeof value === "string" && value !== "") || (typeof value === "number" && value > 0),
   );
-  // If no schema rules out later conditions, trust only kinds that have nothing to start.
+  // Unless the schema rules out later conditions, trust only kinds that start no workload.
   const isStatusFinal =
     statusSchema === undefined || statusSchema.isOpen
       ? isRecordKind(idOf(object).kind)
@@ -181,13 +187,19 @@ function isAcknowledgement({ object, facts: { statusSchema } }: RolloutStatus): 
   );
 }
 
-/** If the status has only a running version, that counts as ready. Version gates compare it. */
+/**
+ * Whether the status has only a running version. That counts as ready, and version gates compare
+ * it.
+ */
 function reportsOnlyVersion(status: JsonObject): boolean {
   const { version, observedGeneration: _, ...rest } = status;
   return typeof version === "string" && version !== "" && Object.keys(rest).length === 0;
 }
 
-/** `observedGeneration` counts because an outdated one was rejected earlier. */
+/**
+ * Whether a field shows that the operator has reconciled the object. An outdated
+ * `observedGeneration` was rejected earlier.
+ */
 function provesReconcile(key: string): boolean {
   return key === "observedGeneration" || IDENTIFIER.test(key);
 }

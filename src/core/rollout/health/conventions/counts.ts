@@ -13,7 +13,10 @@ import { type Signal, wordSet, wordsOf } from "./vocabulary.ts";
 
 type Role = "bad" | "updated" | "ready" | "total";
 
-/** The first role that has a word of the name decides: `updatedReadyReplicas` counts updated ones. */
+/**
+ * The words that give a count its role. The first match wins: `updatedReadyReplicas` counts updated
+ * replicas.
+ */
 const ROLES: readonly (readonly [Role, ReadonlySet<string>])[] = [
   ["bad", wordSet("degraded failed not offline unavailable unhealthy unready")],
   ["total", wordSet("desired expected matched total")],
@@ -36,7 +39,7 @@ interface Count {
 
 export function readCounts({ object, facts }: RolloutStatus): readonly Signal[] {
   const status = objectAt(object, "status") ?? {};
-  // Go leaves out a count of zero.
+  // Go omits a count of zero.
   const isNoneReady =
     numberAt(status, "replicas") !== undefined &&
     facts.statusSchema?.fields.includes("readyReplicas") === true &&
@@ -46,7 +49,10 @@ export function readCounts({ object, facts }: RolloutStatus): readonly Signal[] 
   return [...compareCounts(counts, [], declaredCount(object)), ...unhealthy];
 }
 
-/** The counts of a component, as in `status.instances[]`. One named `cluster` is the object itself. */
+/**
+ * The signals from a component's counts, as in `status.instances[]`. A component named `cluster` is
+ * compared with the spec's replica count.
+ */
 export function readPartCounts(
   part: JsonObject,
   steps: readonly Step[],
@@ -91,7 +97,10 @@ function compareCounts(
   });
 }
 
-/** Counts such as `unavailableReplicas`. A bare `failed` counts past attempts. */
+/**
+ * Signals for counts such as `unavailableReplicas`. A plain `failed` is ignored, because it counts
+ * past attempts.
+ */
 function readUnhealthyCounts(status: JsonObject): readonly Signal[] {
   return countsIn(status).flatMap(({ key, role, unit, value }): Signal[] =>
     role === "bad" && isWorker(unit) && typeof value === "number" && value > 0
@@ -120,7 +129,7 @@ function isWorker(unit: string): boolean {
   return REPLICAS.has(last) || WORKERS.has(last);
 }
 
-/** `undefined` if the field does not count workers. An unreadable count is zero. */
+/** A count's value, or `undefined` if it does not count workers. An unreadable count is zero. */
 function amountOf({ key, unit, value }: Count): number | undefined {
   if (unit === "" ? key === "available" : !isWorker(unit)) return undefined;
   if (typeof value === "number") return value;
@@ -129,7 +138,10 @@ function amountOf({ key, unit, value }: Count): number | undefined {
   return isJsonList(value) && unit !== "replica" && unit !== "" ? value.length : 0;
 }
 
-/** Surplus pods count too, since they are those of the previous revision. Zero counts only if the spec asks for it. */
+/**
+ * The number that a count must reach: the highest of the matching totals and the spec's count. The
+ * totals include surplus pods of the previous revision. It is zero only if the spec asks for zero.
+ */
 function wantedCount(
   unit: string,
   counts: readonly Count[],

@@ -21,8 +21,9 @@ import {
   wordsOf,
 } from "./vocabulary.ts";
 
+/** The status keys that usually hold the state of the whole object. */
 export const MAIN_KEYS = ["phase", "stage", "state", "status", "health", "healthStatus"];
-/** Such as `updateStatus` or `currentState`. */
+/** Further keys that hold a state, such as `updateStatus` or `currentState`. */
 const OTHER_KEY = /(?:Phase|State|Status|Health|_state|_status|^condition|^outcome|^result)$/;
 /**
  * Fields about past or desired state. The last operation, reconciliation, sync or error still
@@ -31,7 +32,10 @@ const OTHER_KEY = /(?:Phase|State|Status|Health|_state|_status|^condition|^outco
 const NOT_CURRENT = /^(?:last(?!Operation|Reconcil|Sync|Error)|prev|desired|target)/;
 
 const ERRORS = ["error", "errorMessage", "failureReason", "failureMessage"];
-/** Such as `validationErrors` or `lastSyncError`. They may be left over from an earlier attempt. */
+/**
+ * Further error fields, such as `validationErrors` or `lastSyncError`. They may remain from an
+ * earlier attempt.
+ */
 const OTHER_ERRORS = /(?:^errors|^problems|Errors?|ErrorMessage)$/;
 const NO_ERROR = /^(?:|0|false|none)$/i;
 const ERROR_MESSAGE = /^(?:error|failed|unable to|cannot|could not)\b/i;
@@ -40,7 +44,7 @@ const ERROR_MESSAGE = /^(?:error|failed|unable to|cannot|could not)\b/i;
 interface StateField {
   readonly path: string;
   readonly text: string;
-  /** It describes the whole object, so an unknown value means waiting. */
+  /** The field describes the whole object, so an unknown value means waiting. */
   readonly isMain: boolean;
 }
 
@@ -59,8 +63,8 @@ function statePaths(status: JsonObject): readonly (readonly string[])[] {
 }
 
 /**
- * Whether a state that should be a string may hide a failure. A list of objects describes
- * components, and an object may hold details.
+ * Whether a state field has a type other than string that may hide a failure. Lists of objects, and
+ * objects without an unhealthy word, are accepted.
  */
 export function isMistypedState(value: Json | undefined): boolean {
   if (isJsonList(value)) return !value.every(isJsonObject);
@@ -91,7 +95,7 @@ export function readStates(status: JsonObject, kind: string): readonly Signal[] 
   const hasSummary = fields.some(({ isMain }) => isMain) || hasSummaryCondition(status);
   const states = fields.flatMap(({ path, text, isMain }): Signal[] => {
     const meaning = meaningOfState(text, kind);
-    // Such as `specStatus: Valid`.
+    // A state such as `specStatus: Valid` does not prove readiness.
     if (meaning === "ready" && !isTaskKind(kind) && isIntermediateStep(path, kind)) return [];
     const isOutranked = isMain ? hasReadyCondition(status) : hasSummary;
     return meaning === "unknown" && isOutranked
@@ -110,7 +114,7 @@ export function readStates(status: JsonObject, kind: string): readonly Signal[] 
 function meaningOfState(text: string, kind: string): Meaning {
   const meaning = meaningOf(text, kind);
   if (meaning !== "ready") return meaning;
-  // As in `Running (2/3)`.
+  // A state may end in a count, as in `Running (2/3)`.
   const [, actual, wanted] = /\((\d+)\/(\d+)\)$/.exec(text) ?? [];
   if (actual !== wanted) return "waiting";
   return isIntermediateStep(text, kind) ? "unknown" : "ready";
@@ -147,9 +151,9 @@ export function unreadable(...steps: readonly Step[]): Signal {
   return { meaning: "waiting", message: `${statusPath(...steps)} has an unexpected type` };
 }
 
-/** These must be true even if the condition `Ready` is. */
+/** Flags that must be true even if the condition `Ready` is. */
 const REQUIRED = /^(?:ready|isReady|readyToUse|available|healthy|synced|applied|valid)$/;
-/** False for an idle object too. */
+/** Flags that may be false, as they are for an idle object. */
 const OPTIONAL = /^(?:is)?(?:active|running)$/i;
 /** Flags that repeat a setting, or may be true of an object that has failed or not started. */
 const NEUTRAL_FLAG = /(?:^configured|enabled|finished|idle|open|updated|upgraded)$/i;
@@ -175,7 +179,7 @@ export function readPartFlags(status: JsonObject, kind: string): readonly Signal
   });
 }
 
-/** Some operators write flags as text, like the status of a condition. */
+/** Reads a boolean. Some operators write it as a string, like the status of a condition. */
 export function flagOf(value: Json | undefined): boolean | undefined {
   if (typeof value === "boolean") return value;
   const text = typeof value === "string" ? value.toLowerCase() : "";

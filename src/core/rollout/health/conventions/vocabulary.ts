@@ -1,7 +1,7 @@
 /** What one part of a status indicates about health. */
 export interface Signal {
   readonly meaning: Meaning;
-  /** The part, quoted for the user. */
+  /** The field and its value, for messages. */
   readonly message: string;
 }
 
@@ -11,11 +11,11 @@ const FAILED = wordSet(`
   aborted broken crashed denied error errored errors failed failure fatal faulted invalid irrecoverable misconfigured
   rejected stalled terminal unrecoverable`);
 
-/** Unhealthy in any field. */
+/** Words that mean unhealthy in any field. */
 const IMPAIRED = wordSet(`
   backoff crashloopbackoff degraded failing inprogress notready pending unavailable unhealthy unreachable unready`);
 
-/** Unhealthy for the object, but possibly normal for one of its components. */
+/** Words that mean unhealthy for the object, but may be normal for one of its components. */
 const WAITING = wordSet(`
   awaiting blocked canceled cancelled conflict conflicted critical deleted disconnected down drifted err evicted exceeded
   exhausted expired fail forbidden halted hibernated inactive incomplete insufficient lost mismatch missing needs
@@ -23,52 +23,62 @@ const WAITING = wordSet(`
   stale stopped stuck suspended terminated timeout unable unauthorized unknown unschedulable unsupported wait waiting
   yellow`);
 
-/** Any other leading word in -ing, such as `Upgrading` or `ReplacingNodes`, is work in progress. */
+/**
+ * Words in -ing that describe a steady state. Any other leading one, as in `Upgrading` or
+ * `ReplacingNodes`, means work in progress.
+ */
 const STEADY = wordSet(`
   accepting alerting binding listening logging monitoring networking routing running serving tracing warning watching`);
 
+/** Words that mean work in progress. */
 const BUSY = wordSet(`
   bootstrapping configuring creating deleting deploying initializing installing migrating processing progressing
   provisioning rebalancing reconciling recovering resizing restarting restoring scaling starting stopping terminating
   updating upgrading`);
 
-/** Work in progress if it stands alone or is followed by `Started`. */
+/** Words that mean work in progress if they stand alone or are followed by `Started`. */
 const OPERATIONS = wordSet("maintenance migration restart restore scale update upgrade");
 
-/** Ready for every kind. */
+/** Words that mean ready for every kind. */
 const FINISHED = wordSet(`
   accomplished applied available complete completed done finished ok passed ready readyforuse readytouse
   succeed succeeded success successful`);
 
-/** Ready for a server, but unfinished for a task. */
+/** Words that mean ready for a server, but unfinished for a task (see `isTaskKind`). */
 const UNDER_WAY = wordSet("accepted active admitted running");
 
-/** Ready, except for a task. */
+/** Words that mean ready, except for a task. */
 const SETTLED = wordSet(`
   alive attached balanced bound configured connected deployed enabled enforced established formed functional good green
   healthy injected installed insync issued joined listening live loaded met normal online operational programmed propagated
   provided provisioned published reachable reconciled registered resolved satisfied serving stable synced synchronized
   updated upgraded uptodate valid verified`);
 
-/** Ready only when they stand alone: not in `ScaledUp` or `CircuitOpen`. */
+/** Words that mean ready only when they stand alone, and not in `ScaledUp` or `CircuitOpen`. */
 const SETTLED_ALONE = wordSet("exists idle inuse open present up");
 
-/** Intermediate steps for most kinds, but final for a record (see `isRecordKind`). */
+/**
+ * Words that mean ready for a record (see `isRecordKind`), but are intermediate steps for other
+ * kinds.
+ */
 const RECORDED = wordSet("added allocated approved assigned created generated granted validated");
 
-/** Ignored, so that `Cluster in healthy state` ends in `healthy`. */
+/** Filler words that are skipped, so that `Cluster in healthy state` ends in `healthy`. */
 const IGNORED_WORDS = wordSet("normally state status");
 
-/** As in `NotDegraded` and `CompletedWithoutErrors`. */
+/** Matches a negated error, as in `NotDegraded` and `CompletedWithoutErrors`. */
 const NEGATED_ERROR =
   /(?:not?|without)[ _-]?(?:degraded|errors?|failed|failures?|paused|stalled)/gi;
 
-/** What an operator prepares before it starts a workload. */
+/** Words for things that an operator prepares before it starts a workload. */
 const PREREQUISITES = wordSet(`
   certificate certificates credentials dependencies finalizer license pre preflight preliminary prerequisites rbac
   references refs requirements secret secrets spec validation`);
 
-/** Reads a phase or a condition type by its words. The worst one decides: `NotReady`, `ReconcileFailed`. */
+/**
+ * Classifies a phase or a condition type by its words. The least healthy word wins, as in
+ * `NotReady` or `ReconcileFailed`.
+ */
 export function meaningOf(text: string, kind = ""): Meaning {
   const words = wordsOf(text.slice(0, TEXT_MAX).replace(NEGATED_ERROR, "")).filter(
     (word) => !IGNORED_WORDS.has(word),
@@ -101,8 +111,8 @@ function isGood(words: readonly string[], kind: string): boolean {
 }
 
 /**
- * Only the end counts, so `ReadyToStart` and `RunningHooks` do not match. `UpToDate` is one word in
- * three parts.
+ * Whether the last one to three words, joined, are in the set. `UpToDate` matches, but
+ * `ReadyToStart` and `RunningHooks` do not.
  */
 function endsIn(words: readonly string[], set: ReadonlySet<string>): boolean {
   return [1, 2, 3].some((length) => set.has(words.slice(-length).join("")));
@@ -127,6 +137,7 @@ export function isIntermediateStep(text: string, kind: string): boolean {
   return !isRecordKind(kind) && others.some((word) => PREREQUISITES.has(word));
 }
 
+/** Words that do not count as naming a step of a task. */
 const TASK_WORDS = wordSet("all is job jobs successfully to use");
 
 /** Whether the text names work in progress, as `Progressing` does and `Degraded` does not. */
@@ -140,6 +151,7 @@ export function isBadWord(text: string): boolean {
   return FAILED.has(word) || BUSY.has(word) || IMPAIRED.has(word);
 }
 
+/** Last words of flags that report unfinished work. */
 const UNSETTLED = wordSet("degraded failed paused pending progress stalled suspended");
 
 /** Whether a flag of this name, such as `isUpgrading` or `restartPending`, reports unfinished work. */
@@ -152,6 +164,7 @@ export function isBusyFlag(name: string): boolean {
   return isDue || BUSY.has(first) || first === "rolling" || UNSETTLED.has(words.at(-1) ?? "");
 }
 
+/** Longer values are truncated before they are split into words. */
 const TEXT_MAX = 200;
 
 /** The words of `NotReady`, `not-ready` or `NOT_READY`, in lower case. */
@@ -169,7 +182,7 @@ const TASK =
 
 const RECORD =
   /(?:Account|ACL|Acl|Alert|Binding|Bucket|Credentials?|Dashboard|Entry|Folder|Grant|Group|Index|Key|Mapping|Permission|Policy|Queue|Record|Role|Route|Rule|Schema|Secret|Subscription|Team|Template|Token|Topic|User|Zone)$/;
-/** Groups of machines match `RECORD`, but do have something to start. */
+/** Kinds for groups of machines. They match `RECORD_KIND`, but do start workloads. */
 const MACHINES = /(?:Instance|Node|Pod|Replication|Scaling|Server|Worker)Group$/;
 
 /** Whether the kind runs to completion, so that `Running` or `Accepted` means unfinished. */
@@ -177,7 +190,10 @@ export function isTaskKind(kind: string): boolean {
   return TASK.test(kind);
 }
 
-/** Whether the kind stands for a setting or an entry in another system. It has nothing to start, so `Created` is final. */
+/**
+ * Whether the kind represents a setting or an entry in another system. It starts no workload, so
+ * `Created` is final.
+ */
 export function isRecordKind(kind: string): boolean {
   return RECORD.test(kind) && !MACHINES.test(kind);
 }
