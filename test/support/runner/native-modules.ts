@@ -1,0 +1,75 @@
+import { readdirSync } from "node:fs";
+import { dirname, isAbsolute, join, relative, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { build, type Plugin } from "rolldown";
+import type { Vite } from "vitest/node";
+
+const ROOT = resolve(import.meta.dirname, "../../..");
+const OUTPUT = join(ROOT, "node_modules/.cache/lockstep-modules");
+
+/** Keeps `import.meta` pointing at the source file, beside which its data files are. */
+const sourceLocations: Plugin = {
+  name: "source-locations",
+  transform: {
+    filter: { code: "import.meta." },
+    handler: (code, id) => ({
+      code: code
+        .replaceAll(/import\.meta\.url/g, JSON.stringify(pathToFileURL(id).href))
+        .replaceAll(/import\.meta\.dirname/g, JSON.stringify(dirname(id))),
+      map: null,
+    }),
+  },
+};
+
+let compiled: Promise<ReadonlySet<string>> | undefined;
+
+/**
+ * Lets Node load everything that a test file imports as compiled JavaScript. Vitest's own loader
+ * supports mocking, which no test uses, and makes each call across modules slow. Watch mode keeps that
+ * loader, because it needs the import graph.
+ */
+export function nativeModules(): Vite.Plugin {
+  let isWatching = false;
+  return {
+    name: "native-modules",
+    enforce: "pre",
+    configureVitest({ vitest }) {
+      isWatching = vitest.config.watch;
+    },
+    async resolveId(specifier, importer) {
+      if (isWatching || importer === undefined || !specifier.startsWith(".")) return undefined;
+      const file = resolve(dirname(importer), specifier);
+      compiled ??= compileModules();
+      if (!(await compiled).has(file)) return undefined;
+      return join(OUTPUT, relative(ROOT, file).replace(/\.ts$/, ".mjs"));
+    },
+  };
+}
+
+/** Compiles each module except the test files, and returns their source paths. */
+async function compileModules(): Promise<ReadonlySet<string>> {
+  const input = ["src", "simulator", "test"]
+    .flatMap((folder) =>
+      readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" }).map((path) =>
+        join(ROOT, folder, path),
+      ),
+    )
+    .filter((file) => file.endsWith(".ts") && !file.endsWith(".test.ts"));
+  await build({
+    input,
+    platform: "node",
+    treeshake: false,
+    tsconfig: join(ROOT, "tsconfig.json"),
+    external: (specifier) => !specifier.startsWith(".") && !isAbsolute(specifier),
+    plugins: [sourceLocations],
+    output: {
+      dir: OUTPUT,
+      preserveModules: true,
+      preserveModulesRoot: ROOT,
+      entryFileNames: "[name].mjs",
+      sourcemap: true,
+      sourcemapExcludeSources: true,
+    },
+  });
+  return new Set(input);
+}
