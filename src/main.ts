@@ -345,8 +345,9 @@ function openPreviewPorts(
       workDir: resolve(workDir, "previews", each.name),
     };
   }
+  const section = stack.reports.pullRequest === undefined ? "previews" : "reports.pullRequest";
   return {
-    forge: openForge(forge, { ...environment, configFolder, token: tokenOf(forge) }),
+    forge: openForge(forge, { ...environment, configFolder, section, token: tokenOf(forge) }),
     ledger: NO_REPORT_BRANCH,
     // Signatures are not verified: often only the merge is signed, and a pull request is untrusted
     // either way.

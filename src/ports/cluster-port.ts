@@ -62,6 +62,8 @@ export interface WatchState {
   readonly reason: string;
   /** For `unreadable`: the API error's code, if there was one. */
   readonly code?: ClusterErrorCode | undefined;
+  /** For `unreadable`: the stack's access policy forbids the watch. */
+  readonly isPolicyDenial?: true;
   readonly objects: ReadonlyMap<ObjectKey, JsonObject>;
   /**
    * The last state of the 100 most recently deleted Jobs. With a TTL of zero, a Job is deleted as

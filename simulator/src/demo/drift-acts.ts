@@ -7,7 +7,7 @@ import { type DemoContext, narrateUntil } from "./context.ts";
 const EDITOR = "kubectl-edit";
 
 const BEFORE_EDIT = [
-  "Someone bypasses Git and edits the live web Deployment, changing the image and adding an environment variable.",
+  "A user bypasses Git and edits the live web Deployment, changing the image and adding an environment variable.",
 ];
 
 const EDIT: readonly Line[] = [

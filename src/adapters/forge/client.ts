@@ -21,6 +21,8 @@ export interface ForgeAccess extends NetworkSettings {
   readonly api: string;
   /** The repository's name, for messages. */
   readonly repository: string;
+  /** The configuration section that error messages name. */
+  readonly section: string;
   /** Returns the current token. It is called before each request. */
   readonly readToken: () => Promise<string>;
   /** The headers that carry the token and name the API's version. */
@@ -73,15 +75,15 @@ export class ForgeClient {
     if (response.json === undefined) {
       throw new ForgeError(
         "bad-answer",
-        `${this.#access.api}: the response (${response.status}) is not JSON: set reports.pullRequest.api to the base URL of the forge's API`,
+        `${this.#access.api}: the response (${response.status}) is not JSON: set ${this.#access.section}.api to the base URL of the forge's API`,
       );
     }
     return response.json;
   }
 
   errorOf(response: ForgeResponse, { action }: ForgeRequest): ForgeError {
-    const { api, repository, now } = this.#access;
-    return translateForgeError(response, { api, repository, action, nowMs: now() });
+    const { api, repository, section, now } = this.#access;
+    return translateForgeError(response, { api, repository, section, action, nowMs: now() });
   }
 
   /** Returns the response whatever its status. Redirects are followed only within the API. */
@@ -90,7 +92,7 @@ export class ForgeClient {
     try {
       const token = await this.#readToken();
       const response = await this.#client.send({
-        url: parseUrl(`${api}${path}`),
+        url: parseUrl(`${api}${path}`, this.#access.section),
         method,
         headers: {
           accept: "application/json",
@@ -128,7 +130,7 @@ export class ForgeClient {
     if (TOKEN.test(token)) return token;
     throw new ForgeError(
       "unauthorized",
-      `${this.#access.api}: the token contains invalid characters: check reports.pullRequest.tokenFile or tokenEnv`,
+      `${this.#access.api}: the token contains invalid characters: check ${this.#access.section}.tokenFile or tokenEnv`,
     );
   }
 
@@ -138,7 +140,7 @@ export class ForgeClient {
     if (body !== undefined) return body.toString("utf8");
     throw new ForgeError(
       "bad-answer",
-      `${this.#access.api}: the response exceeds ${answerBytesMax} bytes: check that reports.pullRequest.api is the base URL of the forge's API`,
+      `${this.#access.api}: the response exceeds ${answerBytesMax} bytes: check that ${this.#access.section}.api is the base URL of the forge's API`,
     );
   }
 
@@ -149,7 +151,7 @@ export class ForgeClient {
   #translate(error: unknown): unknown {
     if (error instanceof ForgeError) return error;
     if (error instanceof CaFileError) {
-      const message = `${error.message}: check reports.pullRequest.caFile`;
+      const message = `${error.message}: check ${this.#access.section}.caFile`;
       return new ForgeError("unreachable", message, { cause: error.cause });
     }
     const networkError =
@@ -167,11 +169,11 @@ export class ForgeClient {
  * Parses the API's URL, or throws `ForgeError`. Configuration validation lets some malformed IPv6
  * addresses through.
  */
-function parseUrl(text: string): URL {
+function parseUrl(text: string, section: string): URL {
   if (URL.canParse(text)) return new URL(text);
   throw new ForgeError(
     "unreachable",
-    "reports.pullRequest.api is not a valid URL: set it to the base URL of the forge's API",
+    `${section}.api is not a valid URL: set it to the base URL of the forge's API`,
   );
 }
 

@@ -25,10 +25,14 @@ export interface ForgeConnectionOptions extends NetworkSettings {
   readonly configFolder: string;
   /** The value of the variable that `tokenEnv` names. */
   readonly token: string | undefined;
+  /** The configuration section that error messages name. Defaults to `reports.pullRequest`. */
+  readonly section?: string;
   readonly limits?: Partial<ForgeClientLimits>;
   /** Returns the time in epoch milliseconds. */
   readonly now?: () => number;
 }
+
+const DEFAULT_SECTION = "reports.pullRequest";
 
 const LIMITS: ForgeClientLimits = {
   connectTimeoutMs: 10_000,
@@ -65,10 +69,11 @@ function accessOf(
   config: PullRequestConfig | GitHubAppConfig,
   options: ForgeConnectionOptions,
 ): Omit<ForgeAccess, "readToken" | "headersOf"> {
-  const { configFolder, httpsProxy, noProxy } = options;
+  const { configFolder, httpsProxy, noProxy, section = DEFAULT_SECTION } = options;
   return {
     api: config.api,
     repository: config.repository,
+    section,
     caFile: config.caFile === undefined ? undefined : resolve(configFolder, config.caFile),
     httpsProxy,
     noProxy,
@@ -82,7 +87,7 @@ function tokenReader(
   { tokenFile, tokenEnv, githubApp }: PullRequestConfig,
   options: ForgeConnectionOptions,
 ): () => Promise<string> {
-  const { configFolder, token } = options;
+  const { configFolder, token, section = DEFAULT_SECTION } = options;
   if (githubApp !== undefined) {
     const app = openGitHubApp(githubApp, options);
     return async () => await app.readToken();
@@ -96,7 +101,7 @@ function tokenReader(
     if (trimmed !== "") return await Promise.resolve(trimmed);
     throw new ForgeError(
       "unauthorized",
-      `the environment variable ${tokenEnv ?? ""} (reports.pullRequest.tokenEnv) is not set: set it to the forge's token`,
+      `the environment variable ${tokenEnv ?? ""} (${section}.tokenEnv) is not set: set it to the forge's token`,
     );
   };
 }

@@ -14,6 +14,8 @@ export interface ResponseSummary {
 interface FailedRequest {
   readonly api: string;
   readonly repository: string;
+  /** The configuration section that the advice names. */
+  readonly section: string;
   /** Completes "cannot …" in error messages. */
   readonly action: string;
   readonly nowMs: number;
@@ -39,14 +41,15 @@ export function translateForgeError(response: ResponseSummary, request: FailedRe
 
 function describe(
   { status, headers }: ResponseSummary,
-  { api, action, quoted }: FailedRequest & { readonly quoted: string },
+  { api, section, action, quoted }: FailedRequest & { readonly quoted: string },
 ): { readonly code: ForgeErrorCode; readonly text: string } {
-  if (status < 400) return { code: "bad-answer", text: describeRedirect(headers, { api, quoted }) };
+  if (status < 400)
+    return { code: "bad-answer", text: describeRedirect(headers, { api, section, quoted }) };
   switch (status) {
     case 401:
       return {
         code: "unauthorized",
-        text: `the forge rejected the token (${quoted}): provide a valid one through reports.pullRequest.tokenFile or tokenEnv`,
+        text: `the forge rejected the token (${quoted}): provide a valid one through ${section}.tokenFile or tokenEnv`,
       };
     case 403:
       return {
@@ -57,13 +60,13 @@ function describe(
     case 410:
       return {
         code: "not-found",
-        text: `cannot ${action}: not found (${quoted}): check reports.pullRequest.repository, the branches, and the token's access`,
+        text: `cannot ${action}: not found (${quoted}): check ${section}.repository, the branches, and the token's access`,
       };
     case 405:
       // GitLab does not redirect writes to a renamed project.
       return {
         code: "refused",
-        text: `the forge rejected the request to ${action} (${quoted}): if the repository was renamed or moved, update reports.pullRequest.repository`,
+        text: `the forge rejected the request to ${action} (${quoted}): if the repository was renamed or moved, update ${section}.repository`,
       };
     case 408:
     case 504:
@@ -86,11 +89,11 @@ function describe(
  */
 function describeRedirect(
   headers: Readonly<Record<string, string>>,
-  { api, quoted }: { readonly api: string; readonly quoted: string },
+  { api, section, quoted }: Pick<FailedRequest, "api" | "section"> & { readonly quoted: string },
 ): string {
   const location = headers["location"] ?? "";
   const { origin } = URL.canParse(location, api) ? new URL(location, api) : { origin: "nowhere" };
-  return `the forge redirected outside its API, to ${origin} (${quoted}): set reports.pullRequest.api to the current base URL`;
+  return `the forge redirected outside its API, to ${origin} (${quoted}): set ${section}.api to the current base URL`;
 }
 
 const MINUTE_MS = 60_000;

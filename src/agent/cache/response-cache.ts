@@ -54,7 +54,12 @@ export class ResponseCache {
     const states = watches.map((each) => each.state());
     const broken = states.find(({ kind }) => kind === "unreadable" || kind === "syncing");
     if (broken !== undefined) {
-      return { kind: "unreadable", reason: broken.reason || "its kind has not been listed yet" };
+      const { reason, isPolicyDenial } = broken;
+      return {
+        kind: "unreadable",
+        reason: reason || "its kind has not been listed yet",
+        ...(isPolicyDenial && { isPolicyDenial }),
+      };
     }
     if (states.length > 0 && states.every(({ kind }) => kind === "not-served")) {
       return { kind: "not-served" };

@@ -206,6 +206,7 @@ export class PreviewPlanner {
         ...found,
         current,
         snapshot: planned.snapshot,
+        orphanPlans: planned.plan.orphans,
         planned: await addDiffs(
           status,
           planned,

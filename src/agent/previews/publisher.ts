@@ -271,11 +271,8 @@ export class PreviewPublisher {
 
   #warn(what: string, error: unknown): void {
     const { config, ports } = this.#stack.setup;
-    // The forge adapter's messages name `reports.pullRequest`, even if the settings come from
-    // `previews`.
-    const section = config.reports.pullRequest === undefined ? "previews" : "reports.pullRequest";
     if (error instanceof AgentError) {
-      ports.log.warn(`${what}: ${error.message.replaceAll("reports.pullRequest", section)}`, {
+      ports.log.warn(`${what}: ${error.message}`, {
         stack: config.name,
         code: error.code,
       });

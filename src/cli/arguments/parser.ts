@@ -1,8 +1,7 @@
 import { CommanderError, type Command as Program } from "commander";
 import { parseDuration } from "../../core/config/values/duration.ts";
-import type { Parsed, Problem } from "../../core/model/base/problem.ts";
+import { didYouMean, type Parsed, type Problem } from "../../core/model/base/problem.ts";
 import { suggestKey } from "../../core/model/base/spelling.ts";
-import { DID_YOU_MEAN } from "../../core/model/base/stored-phrases.ts";
 import type { Command } from "./command.ts";
 import { completionScript, SHELLS } from "./completion.ts";
 import { invalid } from "./problems.ts";
@@ -111,7 +110,11 @@ function excessArguments(state: ParseState): Parsed<never> {
 
 function unknownCommand(name: string, program: Program): Parsed<never> {
   const names = program.commands.map((command) => command.name());
-  return argumentError(`unknown command "${name}"`, suggest(name, names) ?? commandList(program));
+  return unknownArgument(
+    `unknown command "${name}"`,
+    suggestKey(name, names),
+    commandList(program),
+  );
 }
 
 function unknownOption(argument: string, state: ParseState): Parsed<never> {
@@ -121,13 +124,17 @@ function unknownOption(argument: string, state: ParseState): Parsed<never> {
     .flatMap(({ options }) => options.filter(({ hidden }) => !hidden))
     .flatMap(({ long }) => long ?? [])
     .concat("--help");
-  const expected = suggest(flag, known) ?? `an option listed by "${helpCommand(state)}"`;
-  return argumentError(`unknown option "${flag}"`, expected);
+  const expected = `an option listed by "${helpCommand(state)}"`;
+  return unknownArgument(`unknown option "${flag}"`, suggestKey(flag, known), expected);
 }
 
-function suggest(argument: string, known: readonly string[]): string | undefined {
-  const suggestion = suggestKey(argument, known);
-  return suggestion === undefined ? undefined : `${DID_YOU_MEAN} "${suggestion}"?`;
+function unknownArgument(
+  what: string,
+  suggestion: string | undefined,
+  expected: string,
+): Parsed<never> {
+  if (suggestion === undefined) return argumentError(what, expected);
+  return { ok: false, problems: [{ where: "arguments", what, ...didYouMean(suggestion) }] };
 }
 
 function commandList(program: Program): string {

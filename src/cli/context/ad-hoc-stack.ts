@@ -24,13 +24,9 @@ export async function buildAdHocConfig(
     agent: { workDir: await commandContext.temporaryFolder() },
     stacks: [stack],
   };
-  const parsed = parseConfig(JSON.stringify(rawConfig), "");
+  const parsed = parseConfig(JSON.stringify(rawConfig), "", "the stack's ");
   if (parsed.ok) return { ok: true, value: withConnection(parsed.value.config, options) };
-  const problems = parsed.problems.map(({ what, expected }) => ({
-    where: "arguments",
-    what: what.replace("stacks[0].", "the stack's "),
-    expected,
-  }));
+  const problems = parsed.problems.map((problem) => ({ ...problem, where: "arguments" }));
   return { ok: false, problems };
 }
 

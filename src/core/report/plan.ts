@@ -185,7 +185,10 @@ function heldOf({ objects }: ReportInput["status"]): readonly HeldObject[] {
     .map(({ id, tier, blockers, conditions }) => ({
       id,
       tier,
-      blockers: blockers.map(maskBlocker),
+      // The report branch stores only the texts of a blocker.
+      blockers: blockers.map(({ denied: _, anyVersion: __, unreportedVersion: ___, ...blocker }) =>
+        maskBlocker(blocker),
+      ),
       ...deadlockOf(conditions),
     }))
     .toSorted((a, b) => a.tier - b.tier || (a.id < b.id ? -1 : 1));

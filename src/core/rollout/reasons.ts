@@ -1,7 +1,10 @@
-import { ANY_VERSION, REPORTS_NO_VERSION } from "../model/base/stored-phrases.ts";
-
 /** Describes a closed gate from what it requires and what was observed. */
-type Message = (gate: { readonly want: string; readonly have: string }) => string;
+type Message = (gate: {
+  readonly want: string;
+  readonly have: string;
+  readonly anyVersion?: true;
+  readonly unreportedVersion?: "pending" | "recreated";
+}) => string;
 
 /** How blockers with one reason code are classified and described. */
 interface Reason {
@@ -179,9 +182,7 @@ function withDetail(summary: string): Message {
 
 function withWantedVersion(message: Message): Message {
   return (gate) =>
-    gate.want === "" || gate.want === ANY_VERSION
-      ? message(gate)
-      : `${message(gate)}, ${gate.want} wanted`;
+    gate.want === "" || gate.anyVersion ? message(gate) : `${message(gate)}, ${gate.want} wanted`;
 }
 
 function runningVersion({ have }: Parameters<Message>[0]): string {
@@ -190,11 +191,11 @@ function runningVersion({ have }: Parameters<Message>[0]): string {
 }
 
 /** An operator takes time to write its first status, so a missing version should not read like an error. */
-function unknownVersion({ want, have }: Parameters<Message>[0]): string {
-  const emptyStatus = `status ${REPORTS_NO_VERSION}`;
-  return have.startsWith(emptyStatus)
-    ? `it has not reported a version yet${have.slice(emptyStatus.length)}`
-    : withDetail("the version that it runs is not known")({ want, have });
+function unknownVersion(gate: Parameters<Message>[0]): string {
+  if (gate.unreportedVersion === undefined)
+    return withDetail("the version that it runs is not known")(gate);
+  const suffix = gate.unreportedVersion === "recreated" ? " (recreated since it was applied)" : "";
+  return `it has not reported a version yet${suffix}`;
 }
 
 function isSentence(text: string): boolean {

@@ -10,8 +10,16 @@ export const OWN_ORIGIN = "structure:object";
 /** The origin of a blocker that is about another stack: `to` is `Stack/<name>`. */
 export const STACK_ORIGIN = "config:dependsOn";
 
+/** What a blocker's `have` states in words, as fields for code to read. */
+export interface ObservedFacts {
+  /** With `Unreadable`: RBAC or the stack's access policy forbids the read. */
+  readonly denied?: true;
+  /** With `VersionUnknown`: the target's status has no version yet. `recreated` if the target was recreated since it was applied. */
+  readonly unreportedVersion?: "pending" | "recreated";
+}
+
 /** One closed gate. */
-export interface Blocker {
+export interface Blocker extends ObservedFacts {
   readonly to: ObjectId;
   /** `lockstep`, `rolled-out`, `ready`, `exists`, or the semver range. */
   readonly gate: string;
@@ -19,16 +27,28 @@ export interface Blocker {
   readonly reason: ReasonCode;
   /** What the gate requires, as text or as a version: `9.1.0`. */
   readonly want: string;
+  /** The gate accepts any known version, so `want` names none. */
+  readonly anyVersion?: true;
   /** What was observed: `8.19.2`, `2 of 3 pods updated`. */
   readonly have: string;
   /** Why Lockstep does not fix the other object itself. */
   readonly note?: string;
 }
 
+/** The fields of a blocker that state its requirement. `undefined` stands for any known version. */
+export function requirementOf(want: string | undefined): Pick<Blocker, "want" | "anyVersion"> {
+  return want === undefined ? { want: "a version", anyVersion: true } : { want };
+}
+
 /** The result of a health or version check. `message` describes what was observed. */
 export type Verdict =
   | { readonly kind: "ok" }
-  | { readonly kind: "waiting"; readonly reason: ReasonCode; readonly message: string }
+  | {
+      readonly kind: "waiting";
+      readonly reason: ReasonCode;
+      readonly message: string;
+      readonly facts?: ObservedFacts;
+    }
   | { readonly kind: "failed"; readonly message: string; readonly cause: StallCause | undefined };
 
 /**
@@ -43,8 +63,8 @@ export interface StallCause {
 
 export const OK: Verdict = { kind: "ok" };
 
-export function waiting(reason: ReasonCode, message: string): Verdict {
-  return { kind: "waiting", reason, message };
+export function waiting(reason: ReasonCode, message: string, facts?: ObservedFacts): Verdict {
+  return { kind: "waiting", reason, message, ...(facts && { facts }) };
 }
 
 export function failed(message: string, cause?: StallCause): Verdict {

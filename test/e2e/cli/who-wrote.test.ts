@@ -123,14 +123,14 @@ describe("`drift` and `blame`", () => {
     }
     const { code, stdout } = await lockstep(["drift", "--stack", "example"], { folder });
     expect(code).toBe(1);
-    expect(stdout).toContain("ConfigMap/shop/settings: somebody deleted it");
+    expect(stdout).toContain("ConfigMap/shop/settings: an unknown field manager deleted it");
     expect(stdout).toContain("unknown: the cluster does not record who deletes an object");
     expect((await lockstep(["drift", "--stack", "nope"], { folder })).code).toBe(2);
   });
 });
 
 const DRIFT = `example: 4 differences from <commit>, 4 unresolved
-  drift: ConfigMap/shop/settings: somebody removed data.banner (Git says "Summer sale")
+  drift: ConfigMap/shop/settings: an unknown field manager removed data.banner (Git says "Summer sale")
       unknown: managedFields does not record who removes a field
       the next sync reverts it
   drift: Secret/shop/login: kubectl-patch added data.pin: "(secret)", at least <age> ago

@@ -68,6 +68,7 @@ export function stalledPage(): PageDocument {
               where: "elastic/beat.yaml:9:3",
               what: "unknown key replica",
               expected: "did you mean replicas?",
+              isSuggestion: true,
             },
           ],
           cycles: [[FLEET, BEATS]],

@@ -107,7 +107,11 @@ async function read(ref: ObjectRef, cluster: ClusterPort): Promise<Observation> 
 
 function asUnreadable(error: unknown): Observation {
   if (!(error instanceof ClusterError)) throw error;
-  return { kind: "unreadable", reason: error.message };
+  return {
+    kind: "unreadable",
+    reason: error.message,
+    ...(error.isPolicyDenial && { isPolicyDenial: true }),
+  };
 }
 
 async function readRollout(

@@ -166,8 +166,16 @@ async function search(wanted: Search): Promise<FoundDependents> {
   }
 }
 
-function listFailureOf(kind: string, { message, code }: ClusterError): UnlistedKind {
-  return { ...parseKind(kind), reason: message, isForbidden: code === "forbidden" };
+function listFailureOf(
+  kind: string,
+  { message, code, isPolicyDenial }: ClusterError,
+): UnlistedKind {
+  return {
+    ...parseKind(kind),
+    reason: message,
+    isForbidden: code === "forbidden",
+    ...(isPolicyDenial && { isPolicyDenial }),
+  };
 }
 
 /** Searches overlap. */

@@ -1,7 +1,6 @@
 import type { AccessPolicy } from "../../../core/config/access/policy.ts";
 import type { Warning } from "../../../core/manifests/manifest.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
-import { POLICY_DENIAL } from "../../../core/model/base/stored-phrases.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import {
   groupOf,
@@ -137,7 +136,7 @@ export class ScopedCluster implements ClusterPort {
 
   async list(selection: Selection): Promise<readonly JsonObject[]> {
     const reason = this.#denyRead(idOfSelection(selection));
-    if (reason !== undefined) throw new ClusterError("forbidden", reason);
+    if (reason !== undefined) throw new ClusterError("forbidden", reason, { isPolicyDenial: true });
     if (!isClusterWide(selection)) return this.#cluster.list(selection);
     const { lists, denied } = await this.#listParts(selection, []);
     const known = this.#knownNamespaces();
@@ -184,7 +183,9 @@ export class ScopedCluster implements ClusterPort {
 
   async read(ref: ObjectRef): Promise<Observation> {
     const reason = this.#denyRead(ref.id);
-    return reason === undefined ? this.#cluster.read(ref) : { kind: "unreadable", reason };
+    return reason === undefined
+      ? this.#cluster.read(ref)
+      : { kind: "unreadable", reason, isPolicyDenial: true };
   }
 
   async readMany(
@@ -196,7 +197,7 @@ export class ScopedCluster implements ClusterPort {
     for (const ref of refs) {
       const reason = this.#denyRead(ref.id);
       if (reason === undefined) allowed.push(ref);
-      else denied.set(objectKey(ref.id), { kind: "unreadable", reason });
+      else denied.set(objectKey(ref.id), { kind: "unreadable", reason, isPolicyDenial: true });
     }
     const observed = await this.#cluster.readMany(allowed, read);
     return denied.size === 0 ? observed : new Map([...observed, ...denied]);
@@ -339,13 +340,14 @@ function idOfSelection({ apiVersion, kind, namespace, name }: Selection): Object
 }
 
 function describeDenial(id: ObjectId, reason: string): string {
-  return `${objectKey(id)}: ${POLICY_DENIAL}: ${reason}`;
+  return `${objectKey(id)}: denied by the configuration: ${reason}`;
 }
 
 function deniedWatch(selection: Selection, reason: string): ResourceWatch {
   const state: WatchState = {
     kind: "unreadable",
     code: "forbidden",
+    isPolicyDenial: true,
     reason,
     objects: new Map(),
     gone: new Map(),

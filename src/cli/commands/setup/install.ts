@@ -68,7 +68,7 @@ export async function printInstall(
       : []),
     ...(permissions.some(({ verb }) => verb === "escalate" || verb === "bind")
       ? [
-          "Git contains roles or bindings, so whoever can commit can grant permissions. Review the bind and escalate rules.",
+          "Git contains roles or bindings, so any user who can commit can grant permissions. Review the bind and escalate rules.",
         ]
       : []),
     ...(command.format === "helm-values"

@@ -1,5 +1,3 @@
-import { POLICY_DENIAL } from "../../model/base/stored-phrases.ts";
-
 /** The API server names the verb and namespace of a denied request only in this text. */
 const RBAC_DENIAL =
   /cannot (\w+) resource "([^"]+)" in API group "([^"]*)" (?:in the namespace "([^"]+)"|at the cluster scope)/;
@@ -10,15 +8,18 @@ const VERB_SETS = [
   ["create", "patch"],
 ];
 
-/** Whether an object is unreadable because of a missing permission, which retrying cannot fix. */
-export function isDenial(reason: string): boolean {
-  return RBAC_DENIAL.test(reason) || reason.includes(POLICY_DENIAL);
+/** Whether a read failed because RBAC or the stack's access policy forbids it. A retry cannot fix that. */
+export function isDenial(failure: {
+  readonly reason: string;
+  readonly isPolicyDenial?: boolean;
+}): boolean {
+  return failure.isPolicyDenial === true || RBAC_DENIAL.test(failure.reason);
 }
 
 /** Appends the RBAC rule that would allow a denied request. Other messages are returned as they are. */
 export function withMissingRule(message: string): string {
   const [, verb, resource, group, namespace] = RBAC_DENIAL.exec(message) ?? [];
-  if (verb === undefined || message.includes("; add the rule {")) return message;
+  if (verb === undefined) return message;
   const verbs = VERB_SETS.find((set) => set.includes(verb)) ?? [verb];
   const account = verb === "impersonate" ? /"([^"]+)" is forbidden/.exec(message)?.[1] : undefined;
   const names = account === undefined ? "" : `, resourceNames: [${account}]`;

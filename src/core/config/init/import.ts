@@ -86,10 +86,9 @@ function validated(mapping: Mapping): Mapping {
   const parsed = parseConfig(
     renderDraft({ context: undefined, kubeconfig: undefined }, [stack]),
     "",
+    "",
   );
-  return parsed.ok
-    ? mapping
-    : parsed.problems.map(({ what }) => what.replace("stacks[0].", "")).join("; ");
+  return parsed.ok ? mapping : parsed.problems.map(({ what }) => what).join("; ");
 }
 
 /** Remembers which fields of a `spec` were read, so that all others are reported, including those of later versions. */

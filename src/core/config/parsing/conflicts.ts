@@ -6,7 +6,7 @@ import { findStackBranches, refsCollide } from "../values/git.ts";
 import type { Listen } from "../values/network.ts";
 import { parseListen } from "../values/network.ts";
 import { CHECK_TEXT } from "../values/text.ts";
-import { type Conflict, conflictAt, fileAndEnvConflict } from "./issues.ts";
+import { type Conflict, conflictAt, describeConflict, fileAndEnvConflict } from "./issues.ts";
 import { checkKindEntries, findHealthConflicts } from "./kind-conflicts.ts";
 import type { LocatedYaml } from "./locations.ts";
 import { findPullRequestConflicts } from "./pull-request-conflicts.ts";
@@ -16,7 +16,7 @@ import { findOrderConflicts } from "./stack-order.ts";
  * Finds keys that contradict each other. It reads the raw YAML, so that conflicts are reported even
  * if the schema rejects other keys.
  */
-export function findConflicts(yaml: LocatedYaml): readonly Problem[] {
+export function findConflicts(yaml: LocatedYaml, stackPrefix?: string): readonly Problem[] {
   const stacks = listAt(yaml.json, "stacks");
   return [
     ...findDuplicateNames(stacks),
@@ -36,7 +36,7 @@ export function findConflicts(yaml: LocatedYaml): readonly Problem[] {
     ...findPortConflicts(yaml.json),
     ...findWebhookConflicts(yaml.json),
     ...findUnusedClusterKeys(yaml.json),
-  ].map(({ path, what, expected }) => ({ where: yaml.valueLocation(path), what, expected }));
+  ].map((conflict) => describeConflict(conflict, yaml, stackPrefix));
 }
 
 function findDuplicateNames(stacks: readonly Json[]): readonly Conflict[] {

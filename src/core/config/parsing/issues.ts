@@ -1,7 +1,6 @@
 import type { z } from "zod";
-import type { Problem } from "../../model/base/problem.ts";
+import { didYouMean, type Problem } from "../../model/base/problem.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
-import { DID_YOU_MEAN } from "../../model/base/stored-phrases.ts";
 import { isJsonObject, type Step, textAt } from "../../model/object/json.ts";
 import { readIssueNote } from "../schema/fields.ts";
 import type { LocatedYaml } from "./locations.ts";
@@ -22,13 +21,17 @@ const TYPE_WORDS: ReadonlyMap<string, string> = new Map([
  * Converts a zod issue into validation errors with their location in the file. Values may be
  * secrets, so they are quoted only when they are a near miss of an allowed value.
  */
-export function describeIssue(issue: z.core.$ZodIssue, yaml: LocatedYaml): readonly Problem[] {
+export function describeIssue(
+  issue: z.core.$ZodIssue,
+  yaml: LocatedYaml,
+  stackPrefix?: string,
+): readonly Problem[] {
   const path = issue.path.map((step) => (typeof step === "number" ? step : String(step)));
+  const name = pathText(path, stackPrefix);
   if (issue.code === "unrecognized_keys") {
     const known = readIssueNote(issue.message)?.split(", ") ?? [];
-    return issue.keys.map((key) => describeUnknownKey(key, path, known, yaml));
+    return issue.keys.map((key) => describeUnknownKey(key, { path, name }, known, yaml));
   }
-  const name = pathText(path);
   if (!yaml.has(path)) {
     return [
       { where: yaml.keyLocation(path), what: `${name} is missing`, expected: expectedOf(issue) },
@@ -39,7 +42,7 @@ export function describeIssue(issue: z.core.$ZodIssue, yaml: LocatedYaml): reado
     issue.code === "invalid_value" ? suggestValue(issue.values, path, yaml) : undefined;
   if (suggestion !== undefined) {
     const what = `${name} has the unsupported value ${quoteKey(suggestion.written)}`;
-    return [{ where, what, expected: `${DID_YOU_MEAN} "${suggestion.known}"?` }];
+    return [{ where, what, ...didYouMean(suggestion.known) }];
   }
   return [{ where, what: `${name} ${whatOf(issue)}`, expected: expectedOf(issue) }];
 }
@@ -57,12 +60,12 @@ function suggestValue(
 
 function describeUnknownKey(
   key: string,
-  path: readonly Step[],
+  { path, name }: { readonly path: readonly Step[]; readonly name: string },
   known: readonly string[],
   yaml: LocatedYaml,
 ): Problem {
   const where = yaml.keyLocation([...path, key]);
-  const parent = path.length === 0 ? "the file" : pathText(path);
+  const parent = path.length === 0 ? "the file" : name;
   const what = `unknown key ${quoteKey(key)} in ${parent}`;
   if (SECRET_KEY.test(key)) {
     const keys = known.includes("secretFile") ? "secretFile or secretEnv" : "tokenFile or tokenEnv";
@@ -74,7 +77,7 @@ function describeUnknownKey(
   }
   const suggestion = suggestKey(key, known);
   if (suggestion !== undefined) {
-    return { where, what, expected: `${DID_YOU_MEAN} "${suggestion}"?` };
+    return { where, what, ...didYouMean(suggestion) };
   }
   const expected = known.length === 0 ? "the key to be removed" : `one of ${known.join(", ")}`;
   return { where, what, expected };
@@ -101,14 +104,17 @@ function expectedOf(issue: z.core.$ZodIssue): string {
 
 /** Keys that are valid on their own but contradict each other. */
 export interface Conflict {
+  /** The location of the error. */
   readonly path: readonly Step[];
+  /** The key whose name precedes `what` in the message. */
+  readonly subject?: readonly Step[];
   readonly what: string;
   readonly expected: string;
 }
 
 /** A conflict whose message begins with the name of the key that it points to. */
 export function conflictAt(path: readonly Step[], what: string, expected: string): Conflict {
-  return { path, what: `${pathText(path)} ${what}`, expected };
+  return { path, subject: path, what, expected };
 }
 
 /** The conflict of a section that sets both a file and an environment variable for its secret. */
@@ -117,8 +123,21 @@ export function fileAndEnvConflict(path: readonly Step[], name: "token" | "secre
   return { ...conflictAt(path, what, "only one of them"), path: [...path, `${name}Env`] };
 }
 
-/** Formats a path as `stacks[0].source.url`. */
-function pathText(path: readonly Step[]): string {
+/** Converts a conflict into a validation error with its location in the file. */
+export function describeConflict(
+  { path, subject, what, expected }: Conflict,
+  yaml: LocatedYaml,
+  stackPrefix?: string,
+): Problem {
+  const name = subject === undefined ? "" : `${pathText(subject, stackPrefix)} `;
+  return { where: yaml.valueLocation(path), what: name + what, expected };
+}
+
+/** Formats a path as `stacks[0].source.url`, or with `stackPrefix` in place of `stacks[0].`. */
+function pathText(path: readonly Step[], stackPrefix?: string): string {
+  if (stackPrefix !== undefined && path[0] === "stacks" && path.length > 2) {
+    return stackPrefix + pathText(path.slice(2));
+  }
   return path
     .map((step, index) => {
       if (typeof step === "number") return `[${step}]`;

@@ -26,16 +26,21 @@ interface ParsedConfig {
  * Parses and validates the configuration file. Never throws.
  *
  * @param file The file name to use in error locations.
+ * @param stackPrefix Replaces `stacks[0].` in key names, for a generated file with one stack.
  * @returns The configuration, or all errors in file order, each with `file:line:column`.
  */
-export function parseConfig(text: string, file: string): Parsed<ParsedConfig> {
+export function parseConfig(
+  text: string,
+  file: string,
+  stackPrefix?: string,
+): Parsed<ParsedConfig> {
   const yaml = locateYaml(text, file);
   if (!yaml.ok) return yaml;
   const written = writtenConfig.safeParse(yaml.value.json);
   const issues = written.success ? [] : written.error.issues;
   const problems = [
-    ...issues.flatMap((issue) => describeIssue(issue, yaml.value)),
-    ...findConflicts(yaml.value),
+    ...issues.flatMap((issue) => describeIssue(issue, yaml.value, stackPrefix)),
+    ...findConflicts(yaml.value, stackPrefix),
   ].toSorted(compareLocations);
   if (!written.success || problems.length > 0) return { ok: false, problems };
   return {

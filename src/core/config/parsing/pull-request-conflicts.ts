@@ -19,20 +19,29 @@ export function findPullRequestConflicts(
         : findAppConflicts(stack, index);
     }
     return [
-      ...findForgeConflicts(stack, index),
+      ...findForgeConflicts(stack, { index, path: pathOf(index), action: "opening" }),
       ...(isPreviewed(stack) ? findPreviewConflicts(stack, index) : []),
       ...findBranchConflicts(own, branches),
     ];
   });
 }
 
-function findForgeConflicts(stack: Json, index: number): readonly Conflict[] {
+/** The section that holds a stack's forge keys: `reports.pullRequest` or `previews`. */
+interface ForgeSection {
+  /** The stack's index. */
+  readonly index: number;
+  readonly path: readonly Step[];
+  /** What the token is needed for. Completes "… a pull request". */
+  readonly action: "opening" | "commenting on";
+}
+
+function findForgeConflicts(stack: Json, section: ForgeSection): readonly Conflict[] {
   return [
-    findSourceUrlConflicts,
-    findAppConflicts,
-    findTokenConflicts,
-    findRepositoryConflicts,
-  ].flatMap((find) => find(stack, index));
+    ...findSourceUrlConflicts(stack, section.path),
+    ...findAppConflicts(stack, section.index),
+    ...findTokenConflicts(stack, section),
+    ...findRepositoryConflicts(stack, section.path),
+  ];
 }
 
 function isPreviewed(stack: Json): boolean {
@@ -42,7 +51,6 @@ function isPreviewed(stack: Json): boolean {
 /** Without `reports.pullRequest`, the forge keys of `previews` follow the same rules. */
 function findPreviewConflicts(stack: Json, index: number): readonly Conflict[] {
   const path = ["stacks", index, "previews"];
-  const name = `stacks[${index}].previews`;
   const { enabled: _, ...keys } = objectAt(stack, "previews") ?? {};
   if (hasSourceKey(stack, "tag", "semver", "commit")) {
     return [
@@ -62,13 +70,10 @@ function findPreviewConflicts(stack: Json, index: number): readonly Conflict[] {
       ),
     );
   }
-  return findForgeConflicts({ ...objectAt(stack), reports: { pullRequest: keys } }, index).map(
-    ({ what, expected }) => ({
-      path,
-      what: what.replace(nameOf(index), name),
-      expected: expected.replace("opening", "commenting on"),
-    }),
-  );
+  return findForgeConflicts(
+    { ...objectAt(stack), reports: { pullRequest: keys } },
+    { index, path, action: "commenting on" },
+  ).map((conflict) => ({ ...conflict, path }));
 }
 
 function addressOf(stack: Json): ForgeAddress {
@@ -109,7 +114,7 @@ const EXPECTED = {
   repository: "the path on the forge, such as team/stack",
 };
 
-function findMissingKeys(stack: Json, index: number): readonly Conflict[] {
+function findMissingKeys(stack: Json, path: readonly Step[]): readonly Conflict[] {
   const address = addressOf(stack);
   // `api` and `repository` can usually be inferred once the forge is known, so report only the
   // forge first.
@@ -118,30 +123,31 @@ function findMissingKeys(stack: Json, index: number): readonly Conflict[] {
   return keys
     .filter((key) => (address[key] ?? valueAt(stack, "reports", "pullRequest", key)) === undefined)
     .map((key) => ({
-      path: pathOf(index),
-      what: `${nameOf(index)}.${key} is missing, and cannot be inferred from source.url`,
+      path,
+      subject: [...path, key],
+      what: "is missing, and cannot be inferred from source.url",
       expected: EXPECTED[key],
     }));
 }
 
-function findSourceUrlConflicts(stack: Json, index: number): readonly Conflict[] {
+function findSourceUrlConflicts(stack: Json, path: readonly Step[]): readonly Conflict[] {
   const url = textAt(stack, "source", "url");
   if (url === undefined) return [];
-  if (isRemoteUrl(url)) return findMissingKeys(stack, index);
+  if (isRemoteUrl(url)) return findMissingKeys(stack, path);
   return [
     conflictAt(
-      pathOf(index),
+      path,
       "requires a repository on a forge, but the source is a local folder",
       "the key to be removed, or an HTTPS or SSH URL in source.url",
     ),
   ];
 }
 
-function findTokenConflicts(stack: Json, index: number): readonly Conflict[] {
+function findTokenConflicts(stack: Json, { path, action }: ForgeSection): readonly Conflict[] {
   const section = objectAt(stack, "reports", "pullRequest");
   const hasFile = valueAt(section, "tokenFile") !== undefined;
   const hasVariable = valueAt(section, "tokenEnv") !== undefined;
-  if (hasFile && hasVariable) return [fileAndEnvConflict(pathOf(index), "token")];
+  if (hasFile && hasVariable) return [fileAndEnvConflict(path, "token")];
   if (hasFile || hasVariable || hasSourceKey(stack, "githubApp")) return [];
   const isSameServer =
     textAt(section, "api") === undefined ||
@@ -149,20 +155,20 @@ function findTokenConflicts(stack: Json, index: number): readonly Conflict[] {
   if (isSameServer && hasSourceKey(stack, "tokenFile", "tokenEnv")) return [];
   return [
     conflictAt(
-      pathOf(index),
+      path,
       "has no token",
-      "tokenFile or tokenEnv: opening a pull request requires a token",
+      `tokenFile or tokenEnv: ${action} a pull request requires a token`,
     ),
   ];
 }
 
-function findRepositoryConflicts(stack: Json, index: number): readonly Conflict[] {
+function findRepositoryConflicts(stack: Json, path: readonly Step[]): readonly Conflict[] {
   const { forge, repository } = addressOf(stack);
   const depth = repository?.split("/").length ?? 2;
   if (depth <= 2 || (forge !== "github" && forge !== "gitea")) return [];
   return [
     conflictAt(
-      [...pathOf(index), "repository"],
+      [...path, "repository"],
       "has more than two path segments",
       "owner/name; only GitLab supports subgroups",
     ),
@@ -196,8 +202,4 @@ function findBranchConflicts(
 
 function pathOf(index: number): readonly Step[] {
   return ["stacks", index, "reports", "pullRequest"];
-}
-
-function nameOf(index: number): string {
-  return `stacks[${index}].reports.pullRequest`;
 }

@@ -1,6 +1,5 @@
-import type { Problem } from "../../model/base/problem.ts";
+import { didYouMean, type Problem } from "../../model/base/problem.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
-import { DID_YOU_MEAN } from "../../model/base/stored-phrases.ts";
 import { pathText, quoted, truncate, visibleText } from "../../model/base/text.ts";
 import {
   isJsonList,
@@ -77,7 +76,7 @@ export function parseObject(written: JsonObject, parent: ParseContext): ParsedOb
   const problems = [...typos].map(([correct, typo]) => ({
     where: whereOf(context, [typo]),
     what: `unknown key ${quoted(typo)} in a Kubernetes object`,
-    expected: `${DID_YOU_MEAN} "${correct}"?`,
+    ...didYouMean(correct),
   }));
   return { ...parsed, problems: [...problems, ...parsed.problems] };
 }

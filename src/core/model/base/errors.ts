@@ -55,16 +55,23 @@ export class ClusterError extends AgentError {
   readonly retry: Retry;
   /** The server's Retry-After, in milliseconds. */
   readonly retryAfterMs: number | undefined;
+  /** The stack's access policy forbids the read, so no request was sent. */
+  readonly isPolicyDenial: boolean;
 
   constructor(
     code: ClusterErrorCode,
     message: string,
-    details: { readonly cause?: unknown; readonly retryAfterMs?: number | undefined } = {},
+    details: {
+      readonly cause?: unknown;
+      readonly retryAfterMs?: number | undefined;
+      readonly isPolicyDenial?: true;
+    } = {},
   ) {
     super(message, { cause: details.cause });
     this.code = code;
     this.retry = CLUSTER_RETRY[code];
     this.retryAfterMs = details.retryAfterMs;
+    this.isPolicyDenial = details.isPolicyDenial === true;
   }
 }
 

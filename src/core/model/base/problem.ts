@@ -8,6 +8,13 @@ export interface Problem {
   readonly what: string;
   /** What would be valid, or how to fix it. */
   readonly expected: string;
+  /** `expected` is a complete question that suggests a spelling. */
+  readonly isSuggestion?: true;
+}
+
+/** The advice for a probable misspelling of `correct`. */
+export function didYouMean(correct: string): Pick<Problem, "expected" | "isSuggestion"> {
+  return { expected: `did you mean "${correct}"?`, isSuggestion: true };
 }
 
 /** The result of a parser: a value, or all validation errors. */

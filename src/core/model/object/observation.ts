@@ -8,4 +8,9 @@ export type Observation =
   | { readonly kind: "present"; readonly object: JsonObject }
   | { readonly kind: "absent" }
   | { readonly kind: "not-served" }
-  | { readonly kind: "unreadable"; readonly reason: string };
+  | {
+      readonly kind: "unreadable";
+      readonly reason: string;
+      /** The stack's access policy forbids the read, so no request was sent. */
+      readonly isPolicyDenial?: true;
+    };

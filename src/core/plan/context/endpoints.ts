@@ -83,7 +83,7 @@ function resolveRolloutStatus(context: PlanContext, key: ObjectKey): ObservedEnd
   const ofOtherStack = findOtherStackStatus(context.snapshot, key);
   if (ofOtherStack !== undefined) return { observation: "present", rollout: ofOtherStack };
   const seen = context.snapshot.observations.get(key);
-  if (seen?.kind === "unreadable" && isDenial(seen.reason)) {
+  if (seen?.kind === "unreadable" && isDenial(seen)) {
     return { observation: "unreadable", rollout: undefined, missingPermission: seen.reason };
   }
   const observation = seen?.kind ?? (findListedDependent(context, key) ? "unreadable" : "absent");

@@ -1,17 +1,17 @@
-import type { Blocker } from "../../rollout/verdict.ts";
+import { isDenial } from "../../config/access/denial.ts";
+import { type Blocker, requirementOf } from "../../rollout/verdict.ts";
 import type { UnlistedKind } from "../model/snapshot.ts";
 
 /** The origin of a blocker for a kind that cannot be listed. Its `to` has the name `*`. */
 const UNLISTED_KIND_ORIGIN = "structure:dependents";
 
 /**
- * The blocker of a downgrade to `want`, while a kind that may depend on the object cannot be
+ * The blocker of a downgrade to `version`, while a kind that may depend on the object cannot be
  * listed.
  */
-export function unlistedKindBlocker(
-  { group, kind, reason, isForbidden }: UnlistedKind,
-  want: string,
-): Blocker {
+export function unlistedKindBlocker(failure: UnlistedKind, version: string | undefined): Blocker {
+  const { group, kind, reason, isForbidden } = failure;
+  const requirement = requirementOf(version);
   const help = isForbidden
     ? "; grant the agent get, list and watch on this kind in all namespaces"
     : "; will retry";
@@ -20,8 +20,9 @@ export function unlistedKindBlocker(
     gate: "lockstep",
     origin: UNLISTED_KIND_ORIGIN,
     reason: "Unreadable",
-    want,
-    have: `its objects cannot be listed (${reason}), so a dependent may still run a version above ${want}${help}`,
+    ...requirement,
+    have: `its objects cannot be listed (${reason}), so a dependent may still run a version above ${requirement.want}${help}`,
+    ...(isDenial(failure) && { denied: true }),
   };
 }
 

@@ -1,5 +1,4 @@
 import { once } from "../../model/base/memoize.ts";
-import { BEING_DELETED } from "../../model/base/stored-phrases.ts";
 import { type JsonObject, listAt } from "../../model/object/json.ts";
 import { isTerminating, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
 import { type ObjectKey, objectKey, parseObjectId } from "../../model/object/object-id.ts";
@@ -61,7 +60,7 @@ function decideKeptOrTerminating(orphan: Orphan, context: PlanContext): OrphanPl
   const { ref, object, keep } = orphan;
   const plan = { ref, behind: [], step: undefined, ...carryOverHistory(orphan, context) };
   if (isTerminating(object)) {
-    return { ...plan, action: "prune", reason: describeTerminating(object) };
+    return { ...plan, action: "prune", reason: describeTerminating(object), terminating: true };
   }
   return keep === undefined ? undefined : { ...plan, action: "keep", reason: keep };
 }
@@ -133,8 +132,8 @@ function carryOverHistory(
 function describeTerminating(object: JsonObject): string {
   const finalizers = listAt(object, "metadata", "finalizers").map(String).join(", ");
   return finalizers === ""
-    ? BEING_DELETED
-    : `${BEING_DELETED} and waits for finalizers: ${finalizers}`;
+    ? "it is being deleted"
+    : `it is being deleted and waits for finalizers: ${finalizers}`;
 }
 
 /**

@@ -2,6 +2,7 @@ import { utf8Size } from "../../model/base/encoding.ts";
 import { parseJson } from "../../model/object/json.ts";
 import { redactEntry } from "../../report/documents/redaction.ts";
 import { type StackStatus, statusDocumentSchema } from "../../report/documents/status-document.ts";
+import { migrateStatus } from "../../report/documents/status-migration.ts";
 import { withoutReady } from "../../report/documents/status-predicates.ts";
 
 /**
@@ -61,5 +62,5 @@ function withoutWriteCount(text: string): string {
 export function readStatus(text: string): StackStatus | undefined {
   const parsed = statusDocumentSchema.safeParse(parseJson(text));
   const status = parsed.data?.stacks[0];
-  return status && { ...status, drift: status.drift.map(redactEntry) };
+  return status && migrateStatus({ ...status, drift: status.drift.map(redactEntry) });
 }

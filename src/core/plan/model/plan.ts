@@ -230,6 +230,10 @@ export interface OrphanPlan {
   readonly reason: string;
   /** The revision to confirm, if it waits for confirmation. */
   readonly confirm?: string;
+  /** With `confirm`: `reason` up to the commit trailer, without the alternative command. */
+  readonly trailerRequest?: string;
+  /** It has a deletion timestamp. */
+  readonly terminating?: true;
   /** A hook that is still in Git, and that its delete policy or TTL removes. */
   readonly hook?: true;
   /** Which data is deleted with it, unless it is kept. */

@@ -389,6 +389,8 @@ export interface UnlistedKind {
   readonly reason: string;
   /** The agent lacks permission, which only a user can fix. */
   readonly isForbidden: boolean;
+  /** The stack's access policy forbids the list. */
+  readonly isPolicyDenial?: true;
 }
 
 /** Whether a live object carries the label of another stack, under its present name or an earlier one. */

@@ -1,5 +1,4 @@
 import { describeMark, findProtection } from "../../catalogue/protections/matching.ts";
-import { CONFIRM_COMMAND } from "../../model/base/stored-phrases.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { PRUNE_TRAILER } from "../inventory/state-config-map.ts";
 import type { Snapshot } from "../model/snapshot.ts";
@@ -11,5 +10,5 @@ export function findMissingConfirmation(
 ): string | undefined {
   const mark = findProtection(object, ["confirm"]);
   if (mark === undefined || confirmedPrune === desired.revision) return undefined;
-  return `${describeMark(mark)}: ${mark.value} asks for confirmation: add the commit trailer "${PRUNE_TRAILER}: ${rules.name}"${CONFIRM_COMMAND}lockstep sync --stack ${rules.name} --confirm-prune ${desired.revision.slice(0, 10)}`;
+  return `${describeMark(mark)}: ${mark.value} asks for confirmation: add the commit trailer "${PRUNE_TRAILER}: ${rules.name}"`;
 }

@@ -1,7 +1,6 @@
 import { isHookTask } from "../../manifests/hook-annotations.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { groupBy } from "../../model/base/group-by.ts";
-import { CONFIRM_COMMAND } from "../../model/base/stored-phrases.ts";
 import { countText } from "../../model/base/text.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { createdAt, isTerminating } from "../../model/object/live-object.ts";
@@ -32,7 +31,7 @@ export function explainPruneLimit(
   const what = isEmpty
     ? "Git contains no objects"
     : `prune limit exceeded (${countText(count, "object")} of ${members.size})`;
-  return `${what}: to confirm pruning, add the commit trailer "${PRUNE_TRAILER}: ${rules.name}"${CONFIRM_COMMAND}lockstep sync --stack ${rules.name} --confirm-prune ${desired.revision.slice(0, 10)}`;
+  return `${what}: to confirm pruning, add the commit trailer "${PRUNE_TRAILER}: ${rules.name}"`;
 }
 
 /**

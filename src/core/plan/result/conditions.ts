@@ -127,7 +127,7 @@ function unprotectedConditions(
 function requestConditions(item: ObjectState, decision: Decision): readonly Condition[] {
   const { mode, request } = item;
   if (mode.mode === "off" || request?.scope === undefined) return [];
-  const who = request.by === "" ? "somebody" : request.by;
+  const who = request.by === "" ? "an unknown field manager" : request.by;
   const what = request.scope === "all" ? "everything" : `the changes by ${request.scope.manager}`;
   const message = `${who} requested a revert of ${what}: ${outcomeOf(item, decision)}`;
   return [{ type: "RevertRequested", message }];

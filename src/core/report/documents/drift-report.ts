@@ -18,7 +18,9 @@ export type ReportEntry = Published<typeof entry>;
 const held = z.object({
   id: z.string(),
   tier: z.int(),
-  blockers: z.array(blockerSchema),
+  blockers: z.array(
+    blockerSchema.omit({ denied: true, anyVersion: true, unreportedVersion: true }),
+  ),
   /** The deadlock that the object is in, and how to resolve it. Absent if there is none. */
   deadlock: z.string().exactOptional(),
 });

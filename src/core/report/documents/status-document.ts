@@ -113,6 +113,12 @@ export const blockerSchema = z.object({
   have: z.string(),
   /** Why Lockstep does not change the target, for example because it is skipped. */
   note: z.string().exactOptional(),
+  /** With `Unreadable`: RBAC or the stack's access policy forbids the read. */
+  denied: z.literal(true).exactOptional(),
+  /** The gate accepts any known version, so `want` names none. */
+  anyVersion: z.literal(true).exactOptional(),
+  /** With `VersionUnknown`: the target's status has no version yet. `recreated` if the target was recreated since it was applied. */
+  unreportedVersion: z.enum(["pending", "recreated"]).exactOptional(),
   since: z.string(),
 });
 export type BlockerStatus = Published<typeof blockerSchema>;
@@ -246,6 +252,8 @@ export const orphanSchema = z.object({
   /** Only in a plan. Absent for a terminating orphan, which is not deleted again. */
   writes: writes.exactOptional(),
   reason: z.string(),
+  /** It has a deletion timestamp. */
+  terminating: z.literal(true).exactOptional(),
   /** A hook that is still in Git, and that its delete policy or TTL removes. */
   hook: z.literal(true).exactOptional(),
   /** Which data is deleted with it. Absent if it is kept, or if none is known to be. */
@@ -267,6 +275,8 @@ const validationError = z.object({
   where: z.string(),
   what: z.string(),
   expected: z.string(),
+  /** `expected` is a complete question that suggests a spelling. */
+  isSuggestion: z.literal(true).exactOptional(),
 });
 
 const apiError = z.object({

@@ -113,7 +113,7 @@ export function explainEdit(drift: DriftStatus): string {
   const { class: kind, path, manager, attribution, sharedWith = [] } = drift;
   if (kind !== "changed" && kind !== "added" && kind !== "removed") return explainChange(drift);
   const isNamed = manager !== "" && attribution !== "unknown";
-  const who = isNamed ? [manager, ...sharedWith].join(" or ") : "somebody";
+  const who = isNamed ? [manager, ...sharedWith].join(" or ") : "an unknown field manager";
   return `${who} ${kind} ${readablePath(path)}`;
 }
 
@@ -127,7 +127,7 @@ export function explainFight(
     "path" | "managers" | "count" | "contested" | "stopped" | "state" | "left"
   >,
 ): string {
-  const who = fight.managers.join(" and ") || "somebody";
+  const who = fight.managers.join(" and ") || "an unknown field manager";
   const what = fight.path === "" ? "the whole object" : readablePath(fight.path);
   return `${who} changed ${what} ${countText(fight.count, "time")}: ${explainFightState(fight)}`;
 }
@@ -185,10 +185,10 @@ export function nameWriter(
   drift: Pick<DriftStatus, "manager" | "attribution" | "sharedWith">,
 ): string {
   const { manager, attribution, sharedWith = [] } = drift;
-  if (manager === "") return "somebody";
+  if (manager === "") return "an unknown field manager";
   const others = sharedWith.join(", ");
   if (attribution === "unknown") {
-    return `somebody (field manager ${manager}${others === "" ? "" : `, or ${others}`})`;
+    return `an unknown client (field manager ${manager}${others === "" ? "" : `, or ${others}`})`;
   }
   return others === "" ? manager : `${manager} (or ${others})`;
 }

@@ -1,7 +1,6 @@
 import type { Warning } from "../../manifests/manifest.ts";
 import type { ClusterErrorCode, SourceErrorCode } from "../../model/base/errors.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import { DID_YOU_MEAN } from "../../model/base/stored-phrases.ts";
 import { countText, shortCommit } from "../../model/base/text.ts";
 import type { ErrorStatus, LeftOutStatus } from "../documents/status-document.ts";
 
@@ -9,14 +8,9 @@ import type { ErrorStatus, LeftOutStatus } from "../documents/status-document.ts
  * Formats a validation error in a line that editors can link: `shop/web.yaml:12:5: what; expected
  * …`.
  */
-export function describeValidationError({ where, what, expected }: Problem): string {
-  return `${where === "" ? "" : `${where}: `}${what}${hint(expected)}`;
-}
-
-function hint(expected: string): string {
-  if (expected === "") return "";
-  // A spelling suggestion is a complete question.
-  return expected.startsWith(DID_YOU_MEAN) ? `; ${expected}` : `; expected ${expected}`;
+export function describeValidationError({ where, what, expected, isSuggestion }: Problem): string {
+  const hint = isSuggestion ? `; ${expected}` : `; expected ${expected}`;
+  return `${where === "" ? "" : `${where}: `}${what}${expected === "" ? "" : hint}`;
 }
 
 /**

@@ -1,5 +1,4 @@
 import { protectionsWithKey } from "../../catalogue/protections/matching.ts";
-import { BEING_DELETED } from "../../model/base/stored-phrases.ts";
 import { countText } from "../../model/base/text.ts";
 import { parseTime } from "../../model/base/time.ts";
 import type {
@@ -63,7 +62,7 @@ function explainPendingRevert(
 
 /** Describes what happens to an orphan: `no longer in Git, kept: pruning is off`. */
 export function explainOrphan(
-  orphan: Pick<OrphanStatus, "hook" | "action" | "reason" | "dataLoss">,
+  orphan: Pick<OrphanStatus, "hook" | "action" | "reason" | "terminating" | "dataLoss">,
   tense: "done" | "planned" = "done",
 ): string {
   return `${explainOrphanAction(orphan, tense)}${explainDataLoss(orphan)}`;
@@ -75,13 +74,18 @@ export function explainDataLoss({ dataLoss }: Pick<OrphanStatus, "dataLoss">): s
 }
 
 function explainOrphanAction(
-  { action, reason, hook }: Pick<OrphanStatus, "hook" | "action" | "reason">,
+  {
+    action,
+    reason,
+    hook,
+    terminating,
+  }: Pick<OrphanStatus, "hook" | "action" | "reason" | "terminating">,
   tense: "done" | "planned",
 ): string {
   const why = hook === true ? "finished hook" : "no longer in Git";
   switch (action) {
     case "prune":
-      if (reason.startsWith(BEING_DELETED)) return `${why}, ${reason}`;
+      if (terminating) return `${why}, ${reason}`;
       return tense === "done" ? `${why}, deleted` : `${why}, would be deleted`;
     case "hold":
       return `${why}, not deleted yet: ${reason}`;

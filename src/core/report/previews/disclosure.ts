@@ -1,15 +1,20 @@
 import { appliedDigestOf, isSensitive } from "../../manifests/inputs/render-digest.ts";
 import type { SecretValues } from "../../manifests/inputs/secret-values.ts";
-import { CONFIRM_COMMAND } from "../../model/base/stored-phrases.ts";
 import { countText } from "../../model/base/text.ts";
 import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
 import { podTemplateOf } from "../../model/object/live-object.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import { type OrphanPlan } from "../../plan/model/plan.ts";
 import { type Snapshot } from "../../plan/model/snapshot.ts";
 import { replacesPods } from "../../plan/result/pod-replacement.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { diffFields } from "../diff/fields.ts";
 import { type Failure, type Review, reviewPlan } from "../diff/review.ts";
-import { type ObjectStatus, type StackStatus } from "../documents/status-document.ts";
+import {
+  type BlockerStatus,
+  type ObjectStatus,
+  type StackStatus,
+} from "../documents/status-document.ts";
 import { markdownCode } from "../messages/markdown.ts";
 import { indexStatuses } from "../status/object-statuses.ts";
 import type { Comparison } from "./comparison.ts";
@@ -28,6 +33,7 @@ const NAMES_MAX = 5;
 interface PreviewInput {
   /** The plan of the merge, with diffs. */
   readonly planned: StackStatus;
+  readonly orphanPlans: readonly OrphanPlan[];
   readonly snapshot: Pick<Snapshot, "observations" | "members">;
   /** The status of the running stack. */
   readonly current: StackStatus;
@@ -60,14 +66,19 @@ export function reviewPullRequest(input: PreviewInput): Review {
     ...each,
     // A blocker quotes the version or the status of its target.
     blockers: each.blockers.map((blocker) =>
-      isPrivate(blocker.to) && blocker.reason !== "NotServed" ? { ...blocker, have: "" } : blocker,
+      isPrivate(blocker.to) && blocker.reason !== "NotServed"
+        ? withoutObservation(blocker)
+        : blocker,
     ),
   }));
   // `--confirm-prune` needs the id of the merge commit, which does not exist yet.
-  const pruned = planned.orphans.map((each) => ({
-    ...each,
-    reason: each.reason.replace(new RegExp(`${CONFIRM_COMMAND}.*`), " to the merge commit"),
-  }));
+  const trailerRequests = new Map<string, string | undefined>(
+    input.orphanPlans.map(({ ref, trailerRequest }) => [objectKey(ref.id), trailerRequest]),
+  );
+  const pruned = planned.orphans.map((each) => {
+    const request = trailerRequests.get(each.id);
+    return request === undefined ? each : { ...each, reason: `${request} to the merge commit` };
+  });
   const review = reviewPlan({ ...planned, objects, orphans: pruned });
   const { failures, notes } = filterFailures(review, input, isPrivate);
   const before = indexStatuses(current.objects);
@@ -95,6 +106,14 @@ export function reviewPullRequest(input: PreviewInput): Review {
     failures,
     notes: [...review.notes, ...notes],
   };
+}
+
+function withoutObservation({
+  denied: _,
+  unreportedVersion: __,
+  ...blocker
+}: BlockerStatus): BlockerStatus {
+  return { ...blocker, have: "" };
 }
 
 /**

@@ -1,4 +1,3 @@
-import { isDenial } from "../../config/access/denial.ts";
 import { once } from "../../model/base/memoize.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { STACK_ORIGIN } from "../../rollout/verdict.ts";
@@ -89,7 +88,7 @@ function isStuck(
   const isAboutToBeServed =
     blocker.reason === "NotServed" && blocker.to !== object.id && targetStates.isReady(blocker.to);
   if (isAboutToBeServed) return false;
-  if (blocker.reason === "Unreadable" && isDenial(blocker.have)) return true;
+  if (blocker.denied) return true;
   if (blocker.reason === "Unreadable" && blocker.origin === STACK_ORIGIN) return true;
   const isOwn = blocker.reason !== "NotServed" || blocker.to === object.id;
   return (

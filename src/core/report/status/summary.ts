@@ -1,4 +1,4 @@
-import { isDenial, withMissingRule } from "../../config/access/denial.ts";
+import { withMissingRule } from "../../config/access/denial.ts";
 import {
   isReportable,
   type ProposalCandidate,
@@ -209,6 +209,7 @@ function summarizeOrphan(orphan: OrphanPlan, record: PassResult): OrphanStatus {
       action,
       ...writes,
       reason,
+      ...(orphan.terminating && { terminating: true }),
       ...confirmation,
       ...mode,
       ...hook,
@@ -398,13 +399,16 @@ function withPermissionErrors(
   const all = [...refusals];
   const reported = new Set(all.map(({ message }) => message));
   for (const { ref, blockers } of plans) {
-    for (const { reason, have: message } of blockers) {
-      if (reason !== "Unreadable" || reported.has(message) || !isDenial(message)) continue;
+    for (const { denied, have: message } of blockers) {
+      if (!denied || reported.has(message)) continue;
       reported.add(message);
       all.push({ id: objectKey(ref.id), code: "forbidden", message });
     }
   }
-  return all.map((each) => ({ ...each, message: withMissingRule(each.message) }));
+  // `StackErrors` has already added the rule to errors that name a service.
+  return all.map((each) =>
+    each.service === undefined ? { ...each, message: withMissingRule(each.message) } : each,
+  );
 }
 
 function errorsOf(plan: ObjectPlan, record: PassResult): ErrorStatus[] {

@@ -1,4 +1,3 @@
-import { ANY_VERSION } from "../../model/base/stored-phrases.ts";
 import { declaredVersion, type VersionPaths } from "../graph/declared-version.ts";
 import type { VersionOptions } from "../versions/running.ts";
 import {
@@ -35,7 +34,7 @@ export function checkDependent(
   const maxVersion = maxVersionOf(endpoint, options(paths));
   if (maxVersion.kind === "lowest" || !mayLower(write, edge, written, paths)) return OPEN;
   if (endpoint.observation === "unreadable") {
-    return gateOfVerdict(edge, endpoint, assessPresence(endpoint), text ?? ANY_VERSION);
+    return gateOfVerdict(edge, endpoint, assessPresence(endpoint), text);
   }
   const known = highestOf(knownVersions(endpoint, options(paths)));
   return written === undefined
@@ -69,7 +68,7 @@ function checkDowngrade(
   if (finding !== OPEN || known === undefined || !mayExceed(known, written, edge.compare)) {
     return finding;
   }
-  return unknownVersionGate(edge, endpoint, want, explainBareMajor(known, written));
+  return unknownVersionGate(edge, endpoint, want, { detail: explainBareMajor(known, written) });
 }
 
 /** Whether a write may set a version below one that the object runs, or removes its version. */
@@ -127,7 +126,7 @@ function unknownTargetGate(
 ): GateResult {
   if (known === undefined) return OPEN;
   const detail = `it runs ${known.text}, but ${newVersion(text)} is not a valid version to compare with`;
-  return unknownVersionGate(edge, endpoint, ANY_VERSION, detail);
+  return unknownVersionGate(edge, endpoint, undefined, { detail });
 }
 
 function newVersion(text: string | undefined): string {
@@ -162,7 +161,12 @@ function checkMaxVersion({ end, paths, written }: Downgrade, maxVersion: Version
       });
     case "unknown":
       return declaresVersion(end, paths)
-        ? closedGate(edge, endpoint, { reason: "VersionUnknown", want, have: maxVersion.detail })
+        ? closedGate(edge, endpoint, {
+            reason: "VersionUnknown",
+            want,
+            have: maxVersion.detail,
+            facts: maxVersion.facts,
+          })
         : OPEN;
   }
 }

@@ -35,7 +35,9 @@ export function checkExternal(end: ResolvedEdge, requirement: ExternalRequiremen
   if (requirement.want === undefined) return OPEN;
   const reported = parseVersion(external.version);
   if (reported === undefined) {
-    return unknownVersionGate(edge, endpoint, want, `${external.version} is not a valid version`);
+    return unknownVersionGate(edge, endpoint, want, {
+      detail: `${external.version} is not a valid version`,
+    });
   }
   return requirement.failsRequirement(reported)
     ? closedGate(edge, endpoint, { reason: requirement.reason, want, have: reported.text })

@@ -1,4 +1,3 @@
-import { REPORTS_NO_VERSION } from "../../model/base/stored-phrases.ts";
 import type { EdgeEndpoint } from "../edge-endpoint.ts";
 import type { VersionPaths } from "../graph/declared-version.ts";
 import type { Edge, Gate } from "../graph/model/edge.ts";
@@ -16,10 +15,12 @@ import { checkExternal } from "./external.ts";
 import type { ResolvedEdge } from "./resolved-edge.ts";
 import {
   closedGate,
+  findUnreportedVersion,
   type GateResult,
   gateOfVerdict,
   OPEN,
   rejectedGate,
+  type UnknownVersion,
   unknownVersionGate,
 } from "./result.ts";
 import { assessPresence, assessReady, assessRolledOut } from "./rolled-out.ts";
@@ -75,7 +76,10 @@ export function rolledOutGate(edge: Edge, target: EdgeEndpoint, paths: VersionPa
   const want = wantedVersion(target, paths) ?? "ready";
   const verdict = assessRolledOut(target, { paths, trust: edge.trust });
   if (verdict.kind === "waiting" && verdict.reason === "VersionUnknown") {
-    return unknownVersionGate(edge, target, want, verdict.message);
+    return unknownVersionGate(edge, target, want, {
+      detail: verdict.message,
+      facts: verdict.facts,
+    });
   }
   return gateOfVerdict(edge, target, verdict, want);
 }
@@ -125,8 +129,11 @@ function rangeGate(
     const have = "not rolled out, so its highest version is not known";
     return closedGate(edge, target, { reason: "RollingOut", want, have });
   }
-  const detail = explainUnknownVersion(versions.unknown, texts) ?? findPartlyInRange(texts, range);
-  return detail === undefined ? OPEN : unknownVersionGate(edge, target, want, detail);
+  const unknown =
+    findUnusableVersion(texts) ??
+    findUnreportedVersion(versions) ??
+    findPartlyInRange(texts, range);
+  return unknown === undefined ? OPEN : unknownVersionGate(edge, target, want, unknown);
 }
 
 function isTextOutOfRange(text: string, range: string): boolean {
@@ -134,17 +141,17 @@ function isTextOutOfRange(text: string, range: string): boolean {
   return version !== undefined && isOutOfRange(version, range);
 }
 
-function findPartlyInRange(texts: readonly string[], range: string): string | undefined {
+function findPartlyInRange(texts: readonly string[], range: string): UnknownVersion | undefined {
   const bare = parseVersions(texts).find((each) => !isInRange(each, range));
-  return bare && `only some versions of ${bare.text} are in the range; use a more specific version`;
+  return (
+    bare && {
+      detail: `only some versions of ${bare.text} are in the range; use a more specific version`,
+    }
+  );
 }
 
-function explainUnknownVersion(
-  unknown: readonly string[],
-  texts: readonly string[],
-): string | undefined {
+function findUnusableVersion(texts: readonly string[]): UnknownVersion | undefined {
   const invalid = texts.find((text) => parseVersion(text) === undefined);
-  if (invalid !== undefined) return `${invalid} is not a valid version`;
-  if (texts.length === 0) return "it declares no version";
-  return unknown[0] === undefined ? undefined : `${unknown[0]} ${REPORTS_NO_VERSION}`;
+  if (invalid !== undefined) return { detail: `${invalid} is not a valid version` };
+  return texts.length === 0 ? { detail: "it declares no version" } : undefined;
 }

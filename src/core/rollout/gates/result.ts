@@ -2,7 +2,14 @@ import type { ObjectId } from "../../model/object/object-id.ts";
 import type { EdgeEndpoint } from "../edge-endpoint.ts";
 import { type Edge, gateText } from "../graph/model/edge.ts";
 import { reasonInfo } from "../reasons.ts";
-import type { Blocker, ReasonCode, Verdict } from "../verdict.ts";
+import {
+  type Blocker,
+  type ObservedFacts,
+  type ReasonCode,
+  requirementOf,
+  type Verdict,
+} from "../verdict.ts";
+import { type VersionStatus } from "../versions/running.ts";
 
 /**
  * The result of checking gates: those that are closed, and those that are open only by an override.
@@ -26,8 +33,16 @@ export const OPEN: GateResult = { blockers: [], overrides: [] };
 
 export interface ClosedGate {
   readonly reason: ReasonCode;
-  readonly want: string;
+  /** `undefined` if any known version will do. */
+  readonly want: string | undefined;
   readonly have: string;
+  readonly facts?: ObservedFacts | undefined;
+}
+
+/** Why a version is unknown. */
+export interface UnknownVersion {
+  readonly detail: string;
+  readonly facts?: ObservedFacts | undefined;
 }
 
 /**
@@ -40,12 +55,12 @@ export function closedGate(edge: Edge, endpoint: EdgeEndpoint, gate: ClosedGate)
     to: endpoint.id,
     gate: gateText(edge.gate),
     origin: edge.origin,
-    want: gate.want,
+    ...requirementOf(gate.want),
   };
   const blocker: Blocker =
     stall !== undefined && reasonInfo(gate.reason).becomesStalled
       ? { ...common, reason: "Stalled", have: `${gate.have}; ${stall}` }
-      : { ...common, reason: gate.reason, have: gate.have };
+      : { ...common, reason: gate.reason, have: gate.have, ...gate.facts };
   return { blockers: [blocker], overrides: [] };
 }
 
@@ -54,13 +69,18 @@ export function gateOfVerdict(
   edge: Edge,
   endpoint: EdgeEndpoint,
   verdict: Verdict,
-  want: string,
+  want: string | undefined,
 ): GateResult {
   switch (verdict.kind) {
     case "ok":
       return OPEN;
     case "waiting":
-      return closedGate(edge, endpoint, { reason: verdict.reason, want, have: verdict.message });
+      return closedGate(edge, endpoint, {
+        reason: verdict.reason,
+        want,
+        have: verdict.message,
+        facts: verdict.facts,
+      });
     case "failed": {
       const reason = endpoint.mayRecover === true ? "NotReady" : "Stalled";
       return closedGate(edge, endpoint, { reason, want, have: verdict.message });
@@ -68,15 +88,25 @@ export function gateOfVerdict(
   }
 }
 
+/** Describes the first pod, or the status, that reports no version. */
+export function findUnreportedVersion({
+  unknown: [reporter],
+  statusLacksVersion,
+}: VersionStatus): UnknownVersion | undefined {
+  if (reporter === undefined) return undefined;
+  const detail = `${reporter} reports no version`;
+  return statusLacksVersion ? { detail, facts: { unreportedVersion: "pending" } } : { detail };
+}
+
 /** An unknown version closes the gate, unless the edge has `unknownVersion: allow`. */
 export function unknownVersionGate(
   edge: Edge,
   endpoint: EdgeEndpoint,
-  want: string,
-  detail: string,
+  want: string | undefined,
+  { detail, facts }: UnknownVersion,
 ): GateResult {
   if (edge.unknownVersion === "hold") {
-    return closedGate(edge, endpoint, { reason: "VersionUnknown", want, have: detail });
+    return closedGate(edge, endpoint, { reason: "VersionUnknown", want, have: detail, facts });
   }
   const override = { to: endpoint.id, gate: gateText(edge.gate), origin: edge.origin };
   return { blockers: [], overrides: [{ ...override, detail }] };

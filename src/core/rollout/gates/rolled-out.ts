@@ -1,5 +1,4 @@
 import type { Memos } from "../../model/base/memoize.ts";
-import { REPORTS_NO_VERSION } from "../../model/base/stored-phrases.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { idOf, isTerminating } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
@@ -16,6 +15,7 @@ import {
   parseVersions,
   type Version,
 } from "../versions/version.ts";
+import { findUnreportedVersion } from "./result.ts";
 
 /**
  * Whether a target exists and is not being deleted. One created in this pass counts as existing.
@@ -23,7 +23,9 @@ import {
 export function assessPresence(endpoint: EdgeEndpoint): Verdict {
   switch (endpoint.observation) {
     case "unreadable":
-      return waiting("Unreadable", endpoint.missingPermission ?? "it could not be read");
+      return endpoint.missingPermission === undefined
+        ? waiting("Unreadable", "it could not be read")
+        : waiting("Unreadable", endpoint.missingPermission, { denied: true });
     case "not-served":
       return waiting("NotServed", "the cluster does not serve this kind yet");
     case "absent":
@@ -135,16 +137,21 @@ function reportsVersion({ object, facts }: RolloutStatus, { paths }: VersionOpti
   return facts.statusSchema?.fields.includes(field.key) ?? true;
 }
 
-function assessMissingVersions({ unknown }: VersionStatus): Verdict {
-  return unknown[0] === undefined
+function assessMissingVersions(versions: VersionStatus): Verdict {
+  const unreported = findUnreportedVersion(versions);
+  return unreported === undefined
     ? OK
-    : waiting("VersionUnknown", `${unknown[0]} ${REPORTS_NO_VERSION}`);
+    : waiting("VersionUnknown", unreported.detail, unreported.facts);
 }
 
 function withRecreation(endpoint: EdgeEndpoint, verdict: Verdict): Verdict {
   if (!endpoint.isRecreated || verdict.kind === "ok") return verdict;
   const message = `${verdict.message} (recreated since it was applied)`;
-  return verdict.kind === "failed"
-    ? failed(message, verdict.cause)
-    : waiting(verdict.reason, message);
+  if (verdict.kind === "failed") return failed(message, verdict.cause);
+  const { reason, facts } = verdict;
+  return waiting(
+    reason,
+    message,
+    facts?.unreportedVersion ? { unreportedVersion: "recreated" } : facts,
+  );
 }

@@ -1,4 +1,3 @@
-import { ANY_VERSION } from "../../model/base/stored-phrases.ts";
 import { declaredVersion, type VersionPaths } from "../graph/declared-version.ts";
 import type { Edge } from "../graph/model/edge.ts";
 import { notObservedText } from "../observed-generation.ts";
@@ -21,6 +20,7 @@ import {
   gateOfVerdict,
   OPEN,
   rejectedGate,
+  type UnknownVersion,
   unknownVersionGate,
 } from "./result.ts";
 import { assessPresence } from "./rolled-out.ts";
@@ -130,12 +130,12 @@ function checkUpgrade(check: TargetCheck): GateResult {
       if (!mayExceed(written, minVersion.version, edge.compare)) return observedGate(check);
       return compareVersions(written, minVersion.version, edge.compare) > 0
         ? behindGate(check, minVersion.version)
-        : unknownMinVersionGate(check, explainBareMajor(written, minVersion.version));
+        : unknownMinVersionGate(check, { detail: explainBareMajor(written, minVersion.version) });
     case "lowest":
     case "highest":
       return closedGate(edge, endpoint, { reason: "RollingOut", want, have: "applied just now" });
     case "unknown":
-      return unknownMinVersionGate(check, minVersion.detail);
+      return unknownMinVersionGate(check, minVersion);
   }
 }
 
@@ -159,13 +159,16 @@ function observedGate({ end, written, paths }: TargetCheck): GateResult {
  * A version known to be too low is reported even if others are unknown, because only unknown
  * versions can be overridden.
  */
-function unknownMinVersionGate({ end, written, paths }: TargetCheck, detail: string): GateResult {
+function unknownMinVersionGate(
+  { end, written, paths }: TargetCheck,
+  unknown: UnknownVersion,
+): GateResult {
   const { edge, endpoint } = end;
   const want = written.text;
   const known = knownVersions(endpoint, { paths, trust: edge.trust });
   const low = known.find((each) => compareVersions(each, written, edge.compare) < 0);
   return low === undefined
-    ? unknownVersionGate(edge, endpoint, want, detail)
+    ? unknownVersionGate(edge, endpoint, want, unknown)
     : closedGate(edge, endpoint, { reason: "VersionBehind", want, have: low.text });
 }
 
@@ -196,7 +199,7 @@ function checkRollout({ end, paths }: TargetCheck): GateResult {
   const text = wantedVersion(endpoint, paths);
   if (parseVersion(text) !== undefined) return rollout;
   const detail = text === undefined ? "it declares no version" : `${text} is not a valid version`;
-  return unknownVersionGate(edge, endpoint, ANY_VERSION, detail);
+  return unknownVersionGate(edge, endpoint, undefined, { detail });
 }
 
 /**

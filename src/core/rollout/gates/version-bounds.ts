@@ -1,4 +1,3 @@
-import { REPORTS_NO_VERSION } from "../../model/base/stored-phrases.ts";
 import type { EdgeEndpoint } from "../edge-endpoint.ts";
 import { declaredVersion, type VersionPaths } from "../graph/declared-version.ts";
 import { assessHealth } from "../health/health.ts";
@@ -11,6 +10,7 @@ import {
   parseVersions,
   type Version,
 } from "../versions/version.ts";
+import { findUnreportedVersion, type UnknownVersion } from "./result.ts";
 
 /** The lowest or highest version that an object runs or is about to run. */
 export type VersionBound =
@@ -20,7 +20,7 @@ export type VersionBound =
   /** The object may run any version, which ranks above every version. */
   | { readonly kind: "highest" }
   /** The object exists but its version is unknown, for the reason in `detail`. */
-  | { readonly kind: "unknown"; readonly detail: string };
+  | ({ readonly kind: "unknown" } & UnknownVersion);
 
 /** The lowest version of a target. `unknown` counts as below every version. */
 export function minVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): VersionBound {
@@ -99,9 +99,8 @@ function isSettled(
 
 function findUnknownBound(versions: VersionStatus): VersionBound | undefined {
   if (versions.declared === undefined) return { kind: "unknown", detail: "it declares no version" };
-  const [unreported] = versions.unknown;
-  if (unreported === undefined) return undefined;
-  return { kind: "unknown", detail: `${unreported} ${REPORTS_NO_VERSION}` };
+  const unreported = findUnreportedVersion(versions);
+  return unreported && { kind: "unknown", ...unreported };
 }
 
 function boundOf(

@@ -1,5 +1,6 @@
 import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId, ObjectKey } from "../../model/object/object-id.ts";
+import { type Observation } from "../../model/object/observation.ts";
 import type { ConfigReference } from "../references/config-references.ts";
 
 /** The result of one GET of a Secret or ConfigMap. */
@@ -12,7 +13,7 @@ export interface ConfigSourceRead {
   readonly observation:
     | { readonly kind: "present"; readonly object: JsonObject | undefined }
     | { readonly kind: "absent" }
-    | { readonly kind: "unreadable"; readonly reason: string };
+    | Extract<Observation, { readonly kind: "unreadable" }>;
 }
 
 /** The observed state of the Secrets and ConfigMaps that the stack's workloads use. */

@@ -40,6 +40,8 @@ export interface VersionStatus {
   readonly all: readonly string[];
   /** What should report a version but does not: pod names, or `status`. */
   readonly unknown: readonly string[];
+  /** Set if `unknown` names the status and not pods. */
+  readonly statusLacksVersion?: true;
   /**
    * The pods are visible, so `all` is complete. Otherwise `running` has only the lowest version.
    */
@@ -108,6 +110,7 @@ function readFromStatus(rollout: RolloutStatus, options: VersionOptions): Versio
     unknown: statusLacksVersion
       ? ["status"]
       : pods.filter(({ text }) => isInPods && text === undefined).map(({ pod }) => pod),
+    ...(statusLacksVersion && { statusLacksVersion }),
     hasVisiblePods,
     isOutdated: !hasVisiblePods && running.length > 0 && !isObserved(rollout),
     statusBehindPods,

@@ -87,7 +87,7 @@ describeReal("Fights over any kind", () => {
         `${row.path} by ${isRemoval ? "" : "rival"}: 3, contested`,
       ]);
       expect(contestOf(fixture.stack.stack.status, id)).toMatch(
-        isRemoval ? /^somebody changed / : /^rival changed /,
+        isRemoval ? /^an unknown field manager changed / : /^rival changed /,
       );
 
       fixture.clock.move(MINUTE_MS);

@@ -38,13 +38,13 @@ test("Events describe in sentences what a held object waits for, and who changed
   const held = await eventsOf(fake);
   expect([edited, deleted, held]).toEqual([
     ["a: DriftReverted: kubectl-edit changed data.x; kubectl-edit added data.y: reverted"],
-    ["a: DriftReverted: somebody deleted it: reverted"],
+    ["a: DriftReverted: an unknown field manager deleted it: reverted"],
     [
       "a: Held: waits for ConfigMap/shop/gone: it is neither in the cluster nor in Git (TargetNotFound)",
     ],
   ]);
   // Events contain neither field values nor fragments of data structures.
-  expect(JSON.stringify(fake.cluster.events)).not.toMatch(/"9"|\(wants|unknown|by kubectl/);
+  expect(JSON.stringify(fake.cluster.events)).not.toMatch(/"9"|\(wants|\(unknown|by kubectl/);
 });
 
 test("one Event records who skipped an object, and another that it was resumed", async () => {

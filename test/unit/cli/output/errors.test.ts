@@ -9,7 +9,12 @@ describe("validation errors, one line each", () => {
       "shop/web.yaml:12:5: has no name; expected a name\n",
     ],
     [
-      { where: "agent.config.yaml:3:1", what: "unknown key", expected: 'did you mean "name"?' },
+      {
+        where: "agent.config.yaml:3:1",
+        what: "unknown key",
+        expected: 'did you mean "name"?',
+        isSuggestion: true as const,
+      },
       'agent.config.yaml:3:1: unknown key; did you mean "name"?\n',
     ],
     [{ where: "", what: "nothing is there", expected: "" }, "nothing is there\n"],

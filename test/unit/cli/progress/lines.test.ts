@@ -185,7 +185,9 @@ describe("one change, one line", () => {
       title: "the same deletion once more",
       from: stackStatus({ objects: [objectStatus(DB)], drift: [deletedDb(60)] }),
       to: stackStatus({ objects: [objectStatus(DB)], drift: [deletedDb(5)] }),
-      told: ["drift: StatefulSet/shop/db: somebody deleted it, seen 5s ago: reverted"],
+      told: [
+        "drift: StatefulSet/shop/db: an unknown field manager deleted it, seen 5s ago: reverted",
+      ],
     },
     {
       title: "a validation error and an API error, once each",

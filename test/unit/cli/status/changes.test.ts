@@ -28,19 +28,19 @@ const rows: readonly (readonly [WrittenDrift, string])[] = [
       at: "",
       seenAt: ago(6),
     },
-    'somebody removed metadata.labels[lockstep.dev/stack] (Lockstep sets it to "shop"), seen 6s ago: reverted',
+    'an unknown field manager removed metadata.labels[lockstep.dev/stack] (Lockstep sets it to "shop"), seen 6s ago: reverted',
   ],
   [
     { class: "missing", path: "", manager: "", at: "", seenAt: ago(0) },
-    "somebody deleted it: reverted",
+    "an unknown field manager deleted it: reverted",
   ],
   [
     { class: "removed", manager: "", desired: { a: [1] }, attribution: "unknown", action: "open" },
-    'somebody removed spec.replicas (Git says {"a":[1]}), 2m ago: not reverted yet',
+    'an unknown field manager removed spec.replicas (Git says {"a":[1]}), 2m ago: not reverted yet',
   ],
   [
     { class: "missing", path: "", manager: "", action: "failed" },
-    "somebody deleted it, 2m ago: the revert failed",
+    "an unknown field manager deleted it, 2m ago: the revert failed",
   ],
   [
     { class: "coowned", sharedWith: ["helm", "flux"], action: "ignored" },
@@ -56,7 +56,7 @@ const rows: readonly (readonly [WrittenDrift, string])[] = [
   ],
   [
     { class: "legacy", path: "", manager: "", attribution: "unknown", at: "" },
-    "somebody removed Lockstep's field ownership: reverted",
+    "an unknown field manager removed Lockstep's field ownership: reverted",
   ],
   [
     { live: "x".repeat(100), action: "contested", at: ago(90_000) },

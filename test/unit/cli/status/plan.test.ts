@@ -290,7 +290,12 @@ test.each<{ title: string; stack: Partial<StackStatus>; counts: string }>([
       orphans: [
         { id: "ConfigMap/shop/a", action: "keep", reason: "pruning is off" },
         { id: "ConfigMap/shop/b", action: "hold", reason: "confirm it" },
-        { id: "ConfigMap/shop/c", action: "prune", reason: "it is being deleted" },
+        {
+          id: "ConfigMap/shop/c",
+          action: "prune",
+          reason: "it is being deleted",
+          terminating: true,
+        },
       ],
     },
     counts: "1 unchanged",

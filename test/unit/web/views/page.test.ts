@@ -164,7 +164,7 @@ test("drift shows the manager, the change, the time, the attribution and the out
     "reverted 13m ago Update according to managedFields",
     'Kibana/elastic/kb: kubectl-client-side-apply added spec.podTemplate.spec.tolerations: [{"key":"spot","operator":"Exists"}]',
     "reverted 2h1m ago Update according to managedFields",
-    "Secret/elastic/users: somebody deleted it",
+    "Secret/elastic/users: an unknown field manager deleted it",
     "reverted field manager unknown",
     'Deployment/elastic/web: argocd changed spec.strategy.type from "Recreate" to "RollingUpdate"',
     "ignored by a rule 1d ago Update according to managedFields",

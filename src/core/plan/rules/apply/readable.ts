@@ -1,3 +1,4 @@
+import { isDenial } from "../../../config/access/denial.ts";
 import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type ObjectSubject, ownBlocker } from "./subject.ts";
 
@@ -9,7 +10,14 @@ export function checkReadable({ item }: ObjectSubject): ApplyCheck {
   const { observation, lastApplied } = item;
   if (observation?.kind === "unreadable") {
     return blockWith(
-      [ownBlocker(item, { reason: "Unreadable", want: "readable", have: observation.reason })],
+      [
+        ownBlocker(item, {
+          reason: "Unreadable",
+          want: "readable",
+          have: observation.reason,
+          ...(isDenial(observation) && { denied: true }),
+        }),
+      ],
       "event",
     );
   }

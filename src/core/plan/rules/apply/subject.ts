@@ -46,7 +46,7 @@ export function blockWith(blockers: readonly Blocker[], until: Until): ApplyChec
 /** A blocker that names the object itself. */
 export function ownBlocker(
   { manifest }: ObjectState,
-  cause: Pick<Blocker, "reason" | "want" | "have">,
+  cause: Pick<Blocker, "reason" | "want" | "have" | "denied">,
 ): Blocker {
   return { to: manifest.id, gate: "exists", origin: OWN_ORIGIN, ...cause };
 }

@@ -1,4 +1,3 @@
-import { ANY_VERSION } from "../../../model/base/stored-phrases.ts";
 import { lowersMinVersion, mayBeLower } from "../../../rollout/gates/dependent-skew.ts";
 import { declaredVersion } from "../../../rollout/graph/declared-version.ts";
 import { findFreshQueries } from "../../context/endpoints.ts";
@@ -21,7 +20,7 @@ export function checkUnknownDependents({ item, write, edges, context }: GateSubj
   if (queries.length > 0 || !lowersMinVersion(change, paths)) return needs(queries);
   const found = context.snapshot.dependents.get(item.key);
   if (found === undefined) return needs([{ type: "dependents", ref: item.ref }]);
-  const want = declaredVersion(write.body, paths) ?? ANY_VERSION;
+  const want = declaredVersion(write.body, paths);
   return blockWith(
     found.listFailed.map((each) => unlistedKindBlocker(each, want)),
     context.snapshot.nowMs + LIST_RETRY_MS,

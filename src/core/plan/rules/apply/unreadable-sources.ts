@@ -1,3 +1,4 @@
+import { isDenial } from "../../../config/access/denial.ts";
 import { objectKey } from "../../../model/object/object-id.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
 import type { PlanContext } from "../../context/plan-context.ts";
@@ -28,6 +29,7 @@ function findUnreadSources(
         reason: "Unreadable",
         want: "readable content for the restart",
         have: reason,
+        ...(isDenial(read.observation) && { denied: true }),
       },
     ];
   });

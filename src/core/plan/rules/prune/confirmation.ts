@@ -10,13 +10,14 @@ export function checkConfirmation({
   inputs,
   context,
 }: PruneSubject): PruneCheck {
-  const reason = inputs.limitError ?? findUnconfirmed(key, inputs);
-  if (reason === undefined) return PASS;
-  const { otherStacks, stackChecks, desired } = context.snapshot;
+  const trailerRequest = inputs.limitError ?? findUnconfirmed(key, inputs);
+  if (trailerRequest === undefined) return PASS;
+  const { otherStacks, stackChecks, desired, rules } = context.snapshot;
+  const command = `lockstep sync --stack ${rules.name} --confirm-prune ${desired.revision.slice(0, 10)}`;
   // An orphan that only moves to another stack needs no confirmation, so the other stacks are checked once.
   const mayMove = otherStacks.length > 0 && !stackChecks.has(key);
   return holdWith(
-    { reason, confirm: desired.revision },
+    { reason: `${trailerRequest}, or run: ${command}`, trailerRequest, confirm: desired.revision },
     "event",
     mayMove ? [{ type: "other-stacks", ref }] : [],
   );

@@ -12,7 +12,12 @@ export interface PruneSubject {
 
 /** What a rule about a prune puts into the orphan's plan. */
 export type PruneHold = Pick<OrphanPlan, "reason"> &
-  Partial<Pick<OrphanPlan, "behind" | "confirm" | "deadlock" | "endsByItself" | "user" | "waits">>;
+  Partial<
+    Pick<
+      OrphanPlan,
+      "behind" | "confirm" | "deadlock" | "endsByItself" | "trailerRequest" | "user" | "waits"
+    >
+  >;
 
 export type PruneCheck = Check<PruneHold>;
 

@@ -121,3 +121,14 @@ test("only stacks with disjoint namespaces are independent", () => {
   );
   expect(stacks.map((other) => mayOverlap(stacks[0], other))).toEqual([true, true, true, false]);
 });
+
+test("a read that the policy forbids marks the blocker as denied, and is reported as an error", async () => {
+  const fake = openFakeStack({ config: ["allow: { namespaces: [shop] }"] });
+  fake.source.commit({
+    "a.yaml": configMapText("a", "1", "{ lockstep.dev/after: ConfigMap/bank/b }"),
+  });
+  await fake.stack.source.fetch();
+  const { status } = await fake.stack.pass({ isPreview: true });
+  expect(status.objects[0]?.blockers).toMatchObject([{ reason: "Unreadable", denied: true }]);
+  expect(status.refusals).toMatchObject([{ code: "forbidden" }]);
+});

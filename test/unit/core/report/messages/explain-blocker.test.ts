@@ -9,8 +9,8 @@ const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/n/es";
 test("a target that has not reported a version yet is not described as an error", () => {
   const silent = endpointOf(elastic(ES, "9.1.0", { version: undefined }));
   const verdict = assessRolledOut(silent, { paths: new Map(), trust: "status" });
-  const { reason = "", message = "" } = verdict.kind === "waiting" ? verdict : {};
-  expect(explainBlocker(blockerStatus(ES, { reason, want: "9.1.0", have: message }))).toBe(
-    "it has not reported a version yet, 9.1.0 wanted",
-  );
+  const { reason = "", message = "", facts } = verdict.kind === "waiting" ? verdict : {};
+  expect(
+    explainBlocker(blockerStatus(ES, { reason, want: "9.1.0", have: message, ...facts })),
+  ).toBe("it has not reported a version yet, 9.1.0 wanted");
 });

@@ -11,7 +11,7 @@ const rows: readonly (readonly [WrittenDrift, who: string, certainty: RegExp])[]
   ],
   [
     { operation: "Apply", attribution: "unknown" },
-    "somebody (field manager kubectl-edit)",
+    "an unknown client (field manager kubectl-edit)",
     /^unknown: kubectl-edit applies this value, but another client may have set it first/,
   ],
   [{ class: "coowned" }, "kubectl-edit", /^recorded: .* may not have set the value/],
@@ -22,17 +22,17 @@ const rows: readonly (readonly [WrittenDrift, who: string, certainty: RegExp])[]
   ],
   [
     { manager: "ancient-changes", attribution: "unknown" },
-    "somebody (field manager ancient-changes)",
+    "an unknown client (field manager ancient-changes)",
     /^unknown: the server merged the entries of several managers into ancient-changes/,
   ],
   [
     { manager: "before-first-apply", attribution: "unknown", sharedWith: ["helm"] },
-    "somebody (field manager before-first-apply, or helm)",
+    "an unknown client (field manager before-first-apply, or helm)",
     /^unknown: the server merged/,
   ],
   [
     { class: "removed", manager: "", attribution: "unknown" },
-    "somebody",
+    "an unknown field manager",
     /^unknown: managedFields does not record who removes a field/,
   ],
   [
@@ -42,15 +42,19 @@ const rows: readonly (readonly [WrittenDrift, who: string, certainty: RegExp])[]
   ],
   [
     { class: "missing", manager: "", attribution: "unknown" },
-    "somebody",
+    "an unknown field manager",
     /^unknown: .* who deletes/,
   ],
   [
     { class: "legacy", manager: "", attribution: "unknown" },
-    "somebody",
+    "an unknown field manager",
     /^unknown: the cluster does not record who resets/,
   ],
-  [{ manager: "", attribution: "unknown" }, "somebody", /^unknown: only Lockstep owns the field/],
+  [
+    { manager: "", attribution: "unknown" },
+    "an unknown field manager",
+    /^unknown: only Lockstep owns the field/,
+  ],
 ];
 
 test.each(rows)("%j → %s, %s", (written, who, certainty) => {

@@ -5,8 +5,8 @@ import { driftStatus } from "../../../../support/documents/status-builder.ts";
 test.each([
   [{}, "kubectl-edit changed spec.replicas"],
   [{ class: "added", sharedWith: ["helm"] }, "kubectl-edit or helm added spec.replicas"],
-  [{ class: "removed", manager: "" }, "somebody removed spec.replicas"],
-  [{ class: "missing", manager: "", path: "" }, "somebody deleted it"],
+  [{ class: "removed", manager: "" }, "an unknown field manager removed spec.replicas"],
+  [{ class: "missing", manager: "", path: "" }, "an unknown field manager deleted it"],
   [{ class: "coowned" }, "kubectl-edit owns spec.replicas too"],
 ])("%j, without values: %s", (written, sentence) => {
   const secret = { desired: "hunter1", live: "hunter2" };

@@ -35,7 +35,7 @@ test.each<readonly [Partial<FightStatus>, string]>([
   ],
   [
     { managers: [], path: "", state: "quiet" },
-    "somebody changed the whole object 9 times: contested earlier, unchanged since",
+    "an unknown field manager changed the whole object 9 times: contested earlier, unchanged since",
   ],
 ])("a fight %o", (fight, told) => {
   expect(explainFight({ ...NINE, ...fight })).toBe(told);

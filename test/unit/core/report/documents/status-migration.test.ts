@@ -1,0 +1,79 @@
+import { expect, test } from "vitest";
+import {
+  readStatus,
+  renderStatusText,
+} from "../../../../../src/core/plan/inventory/status-text.ts";
+import type {
+  BlockerStatus,
+  StackStatus,
+} from "../../../../../src/core/report/documents/status-document.ts";
+import { explainBlocker } from "../../../../../src/core/report/messages/blockers.ts";
+import { describeValidationError } from "../../../../../src/core/report/messages/errors.ts";
+import { explainOrphan } from "../../../../../src/core/report/messages/outcomes.ts";
+import { isAtRest } from "../../../../../src/core/report/status/rest.ts";
+import {
+  blockerStatus,
+  objectStatus,
+  stackStatus,
+} from "../../../../support/documents/status-builder.ts";
+
+// The inputs are worded as releases e4b1e2e and 3eaf4ae stored them.
+
+function storeAndRead(fields: Partial<StackStatus>): StackStatus {
+  const status = readStatus(renderStatusText(stackStatus(fields)));
+  if (status === undefined) throw new Error("the stored status is invalid");
+  return status;
+}
+
+function storeAndReadHeld(fields: Partial<BlockerStatus>): StackStatus {
+  const blockers = [blockerStatus("Secret/other/db", fields)];
+  return storeAndRead({
+    objects: [objectStatus("ConfigMap/shop/a", { phase: "DelayingChanges", blockers })],
+  });
+}
+
+test.each([
+  ["Secret/other/db: denied by the configuration: its namespace is not allowed", true],
+  ['User "a" cannot get resource "secrets" in API group "" in the namespace "other"', true],
+  ["it could not be read", false],
+])("an old Unreadable blocker with %j is at rest: %s", (have, expected) => {
+  expect(isAtRest(storeAndReadHeld({ reason: "Unreadable", have }))).toBe(expected);
+});
+
+test.each([
+  ["status reports no version", "9.1.0", "it has not reported a version yet, 9.1.0 wanted"],
+  [
+    "status reports no version (recreated since it was applied)",
+    "a version",
+    "it has not reported a version yet (recreated since it was applied)",
+  ],
+  [
+    "web-1 reports no version",
+    "a version",
+    "the version that it runs is not known: web-1 reports no version",
+  ],
+])("an old VersionUnknown blocker with %j is described as before", (have, want, expected) => {
+  const { objects } = storeAndReadHeld({ reason: "VersionUnknown", have, want });
+  expect(objects.flatMap(({ blockers }) => blockers.map(explainBlocker))).toEqual([expected]);
+});
+
+test.each([
+  [
+    "it is being deleted and waits for finalizers: a",
+    "it is being deleted and waits for finalizers: a",
+  ],
+  ["removed from Git", "deleted"],
+])("an old pruned orphan with the reason %j is described as before", (reason, expected) => {
+  const { orphans } = storeAndRead({
+    orphans: [{ id: "ConfigMap/shop/a", action: "prune", reason }],
+  });
+  expect(orphans.map((orphan) => explainOrphan(orphan))).toEqual([`no longer in Git, ${expected}`]);
+});
+
+test.each([
+  ['did you mean "kind"?', 'unknown key; did you mean "kind"?'],
+  ["a string", "unknown key; expected a string"],
+])("an old validation error that expects %j is described as before", (expected, message) => {
+  const { problems } = storeAndRead({ problems: [{ where: "", what: "unknown key", expected }] });
+  expect(problems.map(describeValidationError)).toEqual([message]);
+});
