@@ -13,7 +13,7 @@ import type { Memos } from "../../core/model/base/memoize.ts";
 import type { ObjectId } from "../../core/model/object/object-id.ts";
 import { applySetId } from "../../core/plan/inventory/apply-set.ts";
 import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
-import type { OtherStack, StackRules } from "../../core/plan/model/snapshot.ts";
+import type { StackRules } from "../../core/plan/model/snapshot.ts";
 import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
 import { compileTemplates, type RestartRules } from "../../core/rollout/restart/rules.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
@@ -52,11 +52,10 @@ export interface StackPorts {
   readonly receivers?: readonly NotificationPort[];
 }
 
-/** Another stack of the configuration. */
-export interface OtherStackSetup extends Pick<OtherStack, "name" | "applySetId" | "earlierSets"> {
-  readonly config: StackConfig;
-  readonly stateId: ObjectId;
-}
+/** The ids that follow from a stack's name and its earlier names. */
+interface StackIds
+  extends Pick<StackRules, "applySetId" | "earlierSets">,
+    Pick<StackSetup, "stateId" | "earlierStateIds"> {}
 
 /** The ports and settings of a stack, which do not change while it runs. */
 export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "ports" | "clusterAs"> {
@@ -75,7 +74,9 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   readonly earlierStateIds: readonly ObjectId[];
   /** The ApplySet id for any stack name. */
   readonly applySetIdOf: (stack: string) => string;
-  readonly otherStacks: readonly OtherStackSetup[];
+  readonly idsOf: (stack: StackConfig) => StackIds;
+  /** The other stacks whose namespaces may overlap with this one's. */
+  readonly otherStacks: readonly StackConfig[];
   /** The other stacks that follow the same branch, including those of other tenants. */
   readonly stacksOnBranch: readonly StackConfig[];
   /** All stacks of the configuration. */
@@ -122,10 +123,10 @@ export function makeSetup(
   stack: StackConfig,
   options: SetupOptions,
 ): StackSetup {
-  const stateId = stateConfigMapId(stack.name, config.agent.namespace);
-  const earlierStateIds = stack.renamedFrom.map((name) =>
-    stateConfigMapId(name, config.agent.namespace),
-  );
+  function idsOf(each: StackConfig): StackIds {
+    return options.memos.call(computeIds, each, config.agent.namespace, options.sha256);
+  }
+  const { stateId, earlierStateIds, ...ids } = idsOf(stack);
   function clusterFor(each: StackConfig): ScopedCluster {
     const cluster =
       each.serviceAccount === undefined
@@ -144,8 +145,7 @@ export function makeSetup(
     clusterFor,
     rules: {
       name: stack.name,
-      applySetId: applySetId(stateId, options.sha256),
-      earlierSets: new Set(earlierStateIds.map((each) => applySetId(each, options.sha256))),
+      ...ids,
       manager: config.agent.name,
       renamedFrom: config.agent.renamedFrom,
       mode: stack.mode,
@@ -169,9 +169,10 @@ export function makeSetup(
       restarts: compileRestarts(stack.secrets),
       prune: { ...stack.prune, unprotected: new Set(stack.prune.kinds) },
     },
-    otherStacks: options.memos
-      .call(describeStacks, config, options.sha256)
-      .filter((other) => other.name !== stack.name && mayOverlap(stack, other.config)),
+    idsOf,
+    otherStacks: config.stacks.filter(
+      (each) => each.name !== stack.name && mayOverlap(stack, each),
+    ),
     stacks: config.stacks,
     readOnlySetupOf: (other) => makeReadOnlySetup(config, other, options),
     openOtherSource: options.openOtherSource,
@@ -241,19 +242,17 @@ function readOnlyPorts(
   };
 }
 
-function describeStacks(
-  config: AgentConfig,
+function computeIds(
+  stack: StackConfig,
+  namespace: string,
   sha256: SetupOptions["sha256"],
-): readonly OtherStackSetup[] {
-  const { namespace } = config.agent;
-  function setOf(name: string): string {
-    return applySetId(stateConfigMapId(name, namespace), sha256);
-  }
-  return config.stacks.map((stack) => ({
-    name: stack.name,
-    applySetId: setOf(stack.name),
-    earlierSets: new Set(stack.renamedFrom.map(setOf)),
-    config: stack,
-    stateId: stateConfigMapId(stack.name, namespace),
-  }));
+): StackIds {
+  const stateId = stateConfigMapId(stack.name, namespace);
+  const earlierStateIds = stack.renamedFrom.map((name) => stateConfigMapId(name, namespace));
+  return {
+    stateId,
+    earlierStateIds,
+    applySetId: applySetId(stateId, sha256),
+    earlierSets: new Set(earlierStateIds.map((id) => applySetId(id, sha256))),
+  };
 }

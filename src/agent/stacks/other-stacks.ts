@@ -8,7 +8,7 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { isAtRest } from "../../core/report/status/rest.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { scopeOfKey } from "../runtime/selections.ts";
-import type { OtherStackSetup, StackSetup } from "../runtime/setup.ts";
+import type { StackSetup } from "../runtime/setup.ts";
 import type { CheckedOut } from "../source/checkout.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
 import type { RegisteredStack, StackRegistry } from "./registry.ts";
@@ -41,7 +41,9 @@ export class OtherStacks {
   readonly #registry: StackRegistry;
   readonly #planAlone: PlanAlone;
   readonly #sources = new Map<string, SourcePort>();
+  /** For prunes, which need the current tip: each `refresh` fetches it again. */
   readonly #checkouts = new Map<string, StackCheckout>();
+  /** For `dependsOn`, which is checked every few seconds and so reuses a recent tip. */
   readonly #tips = new Map<string, KnownTip>();
   /** Whether the stacks that do not run here were read for their secrets since this stack's last commit. */
   #hasReadSecrets = false;
@@ -139,10 +141,9 @@ export class OtherStacks {
     return source;
   }
 
-  #describe(
-    { name, applySetId, earlierSets, config }: OtherStackSetup,
-    orphans: ReadonlySet<ObjectKey>,
-  ): OtherStack {
+  #describe(stack: StackConfig, orphans: ReadonlySet<ObjectKey>): OtherStack {
+    const { name, associations } = stack;
+    const { applySetId, earlierSets } = this.#setup.idsOf(stack);
     const local = this.#registry.get(name);
     const checkout =
       local === undefined ? this.#checkouts.get(name)?.checkout : local.source.active;
@@ -151,14 +152,14 @@ export class OtherStacks {
       (local === undefined || isAtTip(local)) &&
       !hasGuessedKeys(checkout, orphans);
     // Of a hidden stack only the keys are used, so that an object which moves there is not pruned.
-    const isVisible = maySee(this.#setup.config, config);
+    const isVisible = maySee(this.#setup.config, stack);
     const { rollouts, referring, waiting } =
       local === undefined || !isVisible ? NOT_OBSERVED : this.#describeLive(name, local);
     return {
       name,
       applySetId,
       earlierSets,
-      associations: config.associations,
+      associations,
       manifests: isVisible && checkout !== undefined ? checkout.desired.manifests : NO_MANIFESTS,
       keys: isKnown ? this.#registry.memos.call(keysOf, checkout.desired.manifests) : undefined,
       rollouts,
@@ -177,14 +178,14 @@ export class OtherStacks {
     };
   }
 
-  async #refresh(other: OtherStackSetup): Promise<void> {
-    const { name } = other;
+  async #refresh(stack: StackConfig): Promise<void> {
+    const { name } = stack;
     const local = this.#registry.get(name);
     if (local === undefined) {
       const checkout =
-        this.#checkouts.get(name) ?? new StackCheckout(this.#setup, other, this.#registry.secrets);
+        this.#checkouts.get(name) ?? new StackCheckout(this.#setup, stack, this.#registry.secrets);
       this.#checkouts.set(name, checkout);
-      await checkout.refresh(() => this.#sourceOf(other.config));
+      await checkout.refresh(() => this.#sourceOf(stack));
       return;
     }
     await local.source.fetch();

@@ -1,10 +1,11 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
 import { withPlaceholders } from "../../core/manifests/inputs/placeholders.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import type { OtherStackSetup, StackSetup } from "../runtime/setup.ts";
+import type { StackSetup } from "../runtime/setup.ts";
 import { type CheckedOut, checkOut, describeCheckOut } from "../source/checkout.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
 import { VariableSources } from "../source/variable-sources.ts";
@@ -13,18 +14,18 @@ import type { SecretCollector } from "./secrets.ts";
 /** The checkout of a stack that is in the configuration but does not run in this process. */
 export class StackCheckout {
   readonly #setup: StackSetup;
-  readonly #stack: OtherStackSetup;
+  readonly #stack: StackConfig;
   readonly #renderers: readonly Renderer[];
   readonly #secrets: SecretCollector;
   readonly #cache = openSourceCache();
   #checkout: CheckedOut | undefined;
   #lastWarning = "";
 
-  constructor(setup: StackSetup, stack: OtherStackSetup, secrets: SecretCollector) {
+  constructor(setup: StackSetup, stack: StackConfig, secrets: SecretCollector) {
     this.#setup = setup;
     this.#secrets = secrets;
     this.#stack = stack;
-    this.#renderers = setup.openRenderers(stack.config);
+    this.#renderers = setup.openRenderers(stack);
   }
 
   /** The tip, if the last refresh could read it and found it valid. */
@@ -38,7 +39,6 @@ export class StackCheckout {
 
   async refresh(openSource: () => SourcePort): Promise<void> {
     const before = this.#checkout;
-    const { config } = this.#stack;
     this.invalidate();
     try {
       const source = openSource();
@@ -46,7 +46,7 @@ export class StackCheckout {
       const isSame =
         before?.desired.revision === tip &&
         before.unknownKinds.length === 0 &&
-        config.substitute === undefined;
+        this.#stack.substitute === undefined;
       this.#checkout = isSame ? before : await this.#read(source, tip);
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
@@ -56,12 +56,12 @@ export class StackCheckout {
 
   async #read(source: SourcePort, tip: string): Promise<CheckedOut | undefined> {
     const { clock } = this.#setup.ports;
-    const cluster = this.#setup.clusterFor(this.#stack.config);
-    const read = await new VariableSources(this.#stack.config, cluster).read();
+    const cluster = this.#setup.clusterFor(this.#stack);
+    const read = await new VariableSources(this.#stack, cluster).read();
     const variables =
       this.#setup.isUnmerged === true ? withPlaceholders(read, this.#setup.ports.digest) : read;
     const options = describeCheckOut(
-      { ...this.#stack, renderers: this.#renderers },
+      { ...this.#setup.idsOf(this.#stack), config: this.#stack, renderers: this.#renderers },
       { source, cache: this.#cache, cluster, clock },
     );
     let values: readonly string[] = [];

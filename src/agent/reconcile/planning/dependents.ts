@@ -20,7 +20,7 @@ import type { FoundDependents, UnlistedKind } from "../../../core/plan/model/sna
 import { findDependentKinds } from "../../../core/rollout/graph/associations/association-index.ts";
 import type { ScopedCluster } from "../../runtime/access/scoped-cluster.ts";
 import { memberLabel } from "../../runtime/selections.ts";
-import type { OtherStackSetup, StackSetup } from "../../runtime/setup.ts";
+import type { StackSetup } from "../../runtime/setup.ts";
 import type { StateStore } from "../../state/store.ts";
 
 /** A kind with more objects counts as a failed list. */
@@ -88,7 +88,7 @@ async function findMemberSearches(
     return mayDeclareVersion(kind) || setup.rules.versionPaths.has(kind);
   }
   try {
-    const visible = setup.otherStacks.filter(({ config }) => maySee(setup.config, config));
+    const visible = setup.otherStacks.filter((other) => maySee(setup.config, other));
     const { objects: states, isComplete } = await cluster.listPermitted({
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -96,7 +96,10 @@ async function findMemberSearches(
       name: "",
       labelSelector: APPLY_SET_KEYS.id,
     });
-    const known = new Set([...state.memberSets, ...visible.map(({ applySetId }) => applySetId)]);
+    const known = new Set([
+      ...state.memberSets,
+      ...visible.map((other) => setup.idsOf(other).applySetId),
+    ]);
     // Only Lockstep reads the annotation, so the sets of other tools are left out.
     const foreign = states
       .filter((each) => toolOf(each) === "lockstep")
@@ -112,16 +115,16 @@ async function findMemberSearches(
         ...(!isComplete && { wherePermitted: [] }),
       }));
     const ofOtherStacks = await pLimit(setup.concurrency).map(visible, async (other) => {
-      const scope = await readScope(other, setup);
-      const { config, applySetId } = other;
+      const { stateId, applySetId, earlierSets } = setup.idsOf(other);
+      const scope = await readScope(stateId, setup);
       const referring = targetKinds.flatMap((each) =>
-        findDependentKinds(each, config.associations).filter((kind) => scope.kinds.includes(kind)),
+        findDependentKinds(each, other.associations).filter((kind) => scope.kinds.includes(kind)),
       );
-      const otherCluster = setup.clusterFor(config);
+      const otherCluster = setup.clusterFor(other);
       return [...new Set([...scope.kinds.filter(canDepend), ...referring])].map((kind) => ({
         cluster: otherCluster,
         kind,
-        labelSelector: memberLabel(applySetId, ...other.earlierSets),
+        labelSelector: memberLabel(applySetId, ...earlierSets),
         wherePermitted: scope.namespaces,
       }));
     });
@@ -133,10 +136,7 @@ async function findMemberSearches(
 }
 
 /** @throws {ClusterError} */
-async function readScope(
-  { stateId }: OtherStackSetup,
-  { ports }: StackSetup,
-): Promise<ApplySetScope> {
+async function readScope(stateId: ObjectId, { ports }: StackSetup): Promise<ApplySetScope> {
   const observed = await ports.ownCluster.read({ id: stateId, apiVersion: "v1" });
   return observed.kind === "present"
     ? readStoredState(observed.object).scope
