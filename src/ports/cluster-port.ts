@@ -26,9 +26,12 @@ export interface Selection {
   readonly namespace: string;
   readonly labelSelector: string;
   readonly name: string;
-  /** Only for a list, and only without `name`. */
+  /** For lists only. It cannot be combined with `name`. */
   readonly fieldSelector?: string;
-  /** Only for a watch: the stack can sync without it, so a missing permission is no error. */
+  /**
+   * For watches only: the stack can sync without this watch, so a missing permission is not an
+   * error.
+   */
   readonly isOptional?: boolean;
 }
 
@@ -39,11 +42,12 @@ export type WatchHandler = (key: ObjectKey | undefined) => void;
 export interface ResourceWatch {
   readonly selection: Selection;
   /**
-   * `syncing`: the first list has not completed. `unreadable`: the list fails and is being retried;
-   * `objects` is then the last known state, and does not prove that an object is absent.
+   * Returns the current state in constant time. Its maps are updated in place, so copy what must
+   * survive an `await`.
    *
-   * The call takes constant time. Its maps are updated in place, so copy what must survive an
-   * `await`.
+   * `syncing` means that the first list has not completed. `unreadable` means that the list is
+   * failing and being retried; `objects` is then the last known state, and does not prove that an
+   * object is absent.
    */
   state(): WatchState;
   /** Discards the watch and lists again. A synced state becomes `syncing` at once, and keeps its objects meanwhile. */
@@ -52,7 +56,10 @@ export interface ResourceWatch {
 }
 
 interface WriteGuard {
-  /** Checked after all queueing, during which the Lease may be lost. If false, the write fails with `conflict`. */
+  /**
+   * Checked just before sending, because the Lease may be lost while the request is queued. If it
+   * returns false, the write fails with `conflict`.
+   */
   readonly mayWrite?: () => boolean;
 }
 
@@ -71,13 +78,15 @@ export interface WatchState {
    */
   readonly gone: ReadonlyMap<ObjectKey, JsonObject>;
   /**
-   * The removals and applies that were seen in individual writes since the last list. If unset,
-   * none were seen.
+   * For each object, the field removals and applies seen in individual writes since the last list.
    */
   readonly edits?: ReadonlyMap<ObjectKey, readonly WatchedEdit[]>;
   /** The newest resource version seen in a list, event or bookmark of this selection; empty before the first list. */
   readonly resourceVersion: string;
-  /** Replaces `resourceVersion` in a state that joins several watches, each of which advances by itself. */
+  /**
+   * The resource version of the watch that covers an object. It replaces `resourceVersion` in a
+   * state that combines several watches.
+   */
   readonly resourceVersionAt?: (id: ObjectId) => string;
   /** Increases with each change of `objects` or `kind`. */
   readonly version: number;
@@ -114,7 +123,7 @@ export interface DeleteRequest extends WriteGuard {
 
 export interface ApplyResult {
   readonly object: JsonObject;
-  /** The server created it (201) rather than changed it (200). */
+  /** Whether the server created the object (201) rather than changed it (200). */
   readonly isCreated: boolean;
 }
 
@@ -125,7 +134,7 @@ export type JsonPatchOperation = Operation;
 export interface ClusterEvent {
   readonly regarding: ObjectRef & { readonly uid: string };
   readonly type: "Normal" | "Warning";
-  /** CamelCase: `Held`, `DriftReverted`, `Stalled`. */
+  /** A CamelCase reason, such as `Held`, `DriftReverted` or `Stalled`. */
   readonly reason: string;
   readonly note: string;
   /** Counts events with the same reason as one series, even if their notes differ. */
@@ -183,7 +192,7 @@ export interface ClusterPort {
   create(request: { readonly ref: ObjectRef; readonly body: JsonObject }): Promise<JsonObject>;
   /** A dry-run create by POST, which shows what a newly created object would hold. */
   probeCreate(request: { readonly ref: ObjectRef; readonly body: JsonObject }): Promise<JsonObject>;
-  /** `application/json-patch+json` with our field manager. */
+  /** Sends a JSON patch (`application/json-patch+json`) as our field manager. */
   patchOwnership(request: {
     readonly ref: ObjectRef;
     readonly patch: readonly JsonPatchOperation[];

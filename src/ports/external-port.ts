@@ -10,7 +10,7 @@ export interface ExternalQuery {
   readonly secret: JsonObject;
   /** The hosts that may be contacted. */
   readonly allow: readonly ExternalHost[];
-  /** From the configuration, in addition to the catalogue's. */
+  /** The configured endpoints, in addition to the catalogue's. */
   readonly endpoints?: readonly EndpointEntry[] | undefined;
   readonly signal?: AbortSignal | undefined;
 }

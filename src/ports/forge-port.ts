@@ -1,8 +1,8 @@
 /** The pull requests (GitLab: merge requests) and commit statuses of one repository. Every method but `close` throws `ForgeError`. */
 export interface ForgePort {
   /**
-   * The pull request from `head`: an open one into any branch, else the newest that targeted `base`
-   * or is `known`. Those from forks are ignored.
+   * Finds the pull request from `head`: an open one into any branch, or else the newest that
+   * targeted `base` or has the number `knownNumber`. Those from forks are ignored.
    */
   findPullRequest(wanted: PullRequestQuery): Promise<PullRequest | undefined>;
   /** Opens a pull request. If one was opened concurrently, returns that one unchanged. */
@@ -14,7 +14,7 @@ export interface ForgePort {
   /** Adds labels by name, and creates those that do not exist. */
   addLabels(number: number, labels: readonly string[]): Promise<void>;
   comment(number: number, body: string): Promise<void>;
-  /** Does nothing if it is already closed or merged. */
+  /** Closes a pull request. Does nothing if it is already closed or merged. */
   closePullRequest(number: number): Promise<void>;
   /**
    * A file's web URL, escaped for a Markdown link, or `undefined` if the forge reports no web URL.
@@ -44,7 +44,9 @@ export interface BranchFile {
 
 export interface PullRequestQuery {
   readonly head: string;
-  /** If several are open, the one into this branch is preferred. */
+  /**
+   * The target branch. If several pull requests are open, the one into this branch is preferred.
+   */
   readonly base: string;
   /** The number of a previously seen pull request. */
   readonly known?: number;
@@ -71,13 +73,18 @@ export interface PullRequest {
 }
 
 export interface CommitStatus {
-  /** Statuses of one commit with the same context replace each other. */
+  /**
+   * The name of the status. A new status replaces the commit's earlier one with the same context.
+   */
   readonly context: string;
-  /** `superseded` is `canceled` on GitLab, and `error` elsewhere. */
+  /** `superseded` is sent as `canceled` to GitLab, and as `error` to other forges. */
   readonly state: "pending" | "success" | "failure" | "superseded";
   readonly description: string;
   readonly url?: string;
-  /** Without it, GitLab may add the status to the pipeline of any branch that contains the commit. */
+  /**
+   * The commit's branch. Without it, GitLab may add the status to the pipeline of any branch that
+   * contains the commit.
+   */
   readonly branch?: string;
 }
 

@@ -20,7 +20,10 @@ export interface LeasePort {
 }
 
 export interface Heartbeat {
-  /** The same for replicas that run the same stacks. */
+  /**
+   * Identifies the set of stacks that the replica runs. Only replicas with the same group share
+   * stacks.
+   */
   readonly group: string;
   readonly sequence: number;
   /** The number of stacks whose source the replica can read. */
@@ -30,7 +33,10 @@ export interface Heartbeat {
 }
 
 export type LeaseState = LeaseHolder & {
-  /** The Lease vanished or went back in time, so the cluster may have been rebuilt or restored. */
+  /**
+   * Whether the Lease vanished or went back in time, which suggests that the cluster was rebuilt or
+   * restored.
+   */
   readonly wasReset?: boolean;
 };
 
@@ -38,7 +44,10 @@ type LeaseHolder =
   | {
       readonly kind: "held";
       readonly renewBeforeMs: number;
-      /** The Lease was not ours until this call, so another process may have written the stack. */
+      /**
+       * Whether this call acquired the Lease. If so, another process may have written the stack
+       * before.
+       */
       readonly isAcquired?: boolean;
     }
   | { readonly kind: "taken"; readonly holder: string; readonly expiresAtMs: number };

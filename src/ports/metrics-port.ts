@@ -11,7 +11,10 @@ export interface MetricsPort {
   }): void;
   written(sample: {
     readonly stack: string;
-    /** `answer` removes a request annotation from a live object after the request was handled. */
+    /**
+     * `transfer` moves field ownership. `answer` removes the annotation of a handled revert
+     * request.
+     */
     readonly verb: "apply" | "transfer" | "delete" | "answer";
     readonly count: number;
   }): void;
@@ -74,7 +77,7 @@ export interface StackHealth {
   readonly isLeader: boolean;
   readonly isCommitRejected: boolean;
   readonly isFetchFailing: boolean;
-  /** Epoch milliseconds. `undefined` before the first. */
+  /** Epoch milliseconds. `undefined` before the first fetch. */
   readonly fetchedAtMs: number | undefined;
   readonly passEndedAtMs: number | undefined;
 }

@@ -14,7 +14,7 @@ export interface OpenPullRequest {
   readonly url: string;
   readonly branch: string;
   readonly headCommit: string;
-  /** Only Gitea lists it, and may correct it a moment after a push. */
+  /** The merge base as listed. Only Gitea provides it, and may correct it a moment after a push. */
   readonly mergeBase: string | undefined;
 }
 

@@ -16,8 +16,8 @@ export interface ProposalBranchPort {
 export interface ProposalTip {
   readonly commit: string;
   /**
-   * Whether the configured author committed it. If not, a user has taken over the branch, unless we
-   * recorded pushing this commit.
+   * Whether the configured author made the commit. If not, and we have no record of pushing it, a
+   * user has taken over the branch.
    */
   readonly isOurs: boolean;
 }

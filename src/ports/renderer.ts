@@ -21,7 +21,7 @@ export interface RenderContext {
   readonly entries: () => Promise<readonly TreeEntry[]>;
   readonly namespace: string;
   readonly helm: HelmSettings;
-  /** `undefined` without a cluster. */
+  /** The cluster's version and APIs. `undefined` without a cluster. */
   readonly capabilities: () => Promise<Capabilities | undefined>;
 }
 

@@ -1,5 +1,5 @@
 /** Calls back at the times of a cron expression (5 fields, or 6 with seconds first). */
 export interface SchedulePort {
-  /** @returns the stop function. */
+  /** Starts the schedule. @returns a function that stops it. */
   repeat(expression: string, callback: () => void): () => void;
 }

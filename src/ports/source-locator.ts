@@ -17,8 +17,8 @@ export interface LocatedSource {
 }
 
 /**
- * With `working-tree`, a local folder without a ref stands for its present files, and need not be in Git.
- *
+ * Resolves a source argument. With `working-tree`, a local folder without a ref means its current
+ * files, and need not be in Git.
  * @throws {SourceError} when the repository or the ref cannot be found.
  */
 export type SourceLocator = (

@@ -3,12 +3,13 @@ import type { TreeEntry } from "../core/manifests/files/source-tree.ts";
 /** How one commit relates to another. `unknown` means that the available history is too short. */
 export type CommitRelation = "same" | "ancestor" | "descendant" | "diverged" | "unknown";
 
-/** A folder or file of the working tree that stands in for a stack's source. */
+/** A local folder or file that is used instead of a stack's source. */
 export interface LocalPath {
   readonly isFile: boolean;
   /**
-   * The source, and the stack's path in it. With a configured `stackPath`, a folder is either that path or the
-   * repository's root. Otherwise the folder or file is the whole stack.
+   * Opens the source, and returns it with the stack's path in it. With a configured `stackPath`, a
+   * folder is either that path or the repository's root. Otherwise the folder or file is the whole
+   * stack.
    */
   open(stackPath: string | undefined): { readonly source: SourcePort; readonly path: string };
 }
@@ -36,7 +37,7 @@ export interface SourcePort {
   readCommit(commit: string): Promise<{
     readonly message: string;
     readonly author: string;
-    /** Absent for a folder. */
+    /** Absent if the source is a local folder. */
     readonly committedAtMs?: number;
   }>;
   /** How `commit` relates to `other`. `ancestor` means that `commit` comes before `other`. */

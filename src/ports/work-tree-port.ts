@@ -9,7 +9,7 @@ export interface WorkTreePort {
    * text.
    */
   readonly read: (path: string) => Promise<string | undefined>;
-  /** The files as they are now, as the source of a stack at this path. */
+  /** Opens the current files as the source of a stack at this path. */
   readonly openSource: (stackPath: string) => SourcePort;
   /** Atomically replaces the text of an existing file. */
   readonly write: (path: string, text: string) => Promise<void>;

@@ -36,7 +36,9 @@ export class DraftCommit {
     return this.#hadOutage;
   }
 
-  /** `undefined` unless the path is a regular file of unencrypted YAML. */
+  /**
+   * Opens a file for editing. Returns `undefined` unless it is a regular file of unencrypted YAML.
+   */
   async open(path: string): Promise<SourceText | undefined> {
     const entry = this.entries.get(path);
     if (entry?.kind === "file" && !this.#opened.has(path)) {
@@ -53,7 +55,10 @@ export class DraftCommit {
     this.#opened.set(path, openSourceText(path, text));
   }
 
-  /** The objects of the builds, with one more file changed for this render only; `undefined` if a build fails. */
+  /**
+   * Renders and parses the builds, with the `trial` edit applied to this render only. Returns
+   * `undefined` if a build fails.
+   */
   async render(
     builds: readonly SelectedFile[],
     trial?: FileText,
@@ -82,7 +87,8 @@ export class DraftCommit {
     }
     const outputs = await renderFiles("draft", builds, {
       ...this.#options,
-      // These blob ids do not identify content, and trials must not evict the stack's own renders.
+      // Use a separate cache: draft blob ids are not content hashes, and trial renders must not
+      // evict the stack's own.
       cache: openSourceCache(),
       source: {
         readRepositoryTree: async () => [...entries.values()],
@@ -94,7 +100,7 @@ export class DraftCommit {
   }
 }
 
-/** Only UTF-8 files of up to 4 MiB are edited. */
+/** Reads a blob as text. Returns `undefined` unless it is UTF-8 and at most 4 MiB. */
 export async function readEditable(source: SourcePort, oid: string): Promise<string | undefined> {
   try {
     return await source.readText(oid);

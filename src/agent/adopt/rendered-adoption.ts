@@ -35,7 +35,7 @@ import { DraftCommit } from "./draft-commit.ts";
 import { SharedFiles, valuesPath } from "./shared-files.ts";
 
 const TRIALS_PER_FIELD_MAX = 12;
-/** No render starts after this long. */
+/** The time limit for the search. No new render starts after it. */
 const SEARCH_MS_MAX = 120_000;
 
 interface RenderedAdoptionRequest<D extends AdoptableDrift> {
@@ -54,10 +54,8 @@ export interface RenderedAdoption<D extends AdoptableDrift> extends Adoption<D> 
 }
 
 /**
- * Adopts drift of objects that kustomize or Helm builds. Each edit is a guess that is kept only if the real program then
- * renders the live value, and everything else as before.
- *
- * @throws {SourceError}
+ * Adopts drift of objects that kustomize or Helm builds. It tries candidate edits, and keeps one
+ * only if the build then renders the live value and changes nothing else. @throws {SourceError}
  */
 export async function adoptRenderedDrift<D extends AdoptableDrift>(
   request: RenderedAdoptionRequest<D>,
@@ -103,8 +101,8 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
 }
 
 /**
- * The group of builds that is rendered together: one kustomization, or all charts of the stack,
- * because they share its values files.
+ * Names the group of builds that a file is rendered with: its kustomization, or all charts of the
+ * stack, because they share the values files.
  */
 function renderUnitOf(file: string): string {
   return KUSTOMIZATION_FILE.test(file) ? file : "charts";
@@ -233,8 +231,8 @@ async function findValuesEdits(
 }
 
 /**
- * The last values file that is neither shared nor encrypted. The chart's own values.yaml qualifies
- * only if no other stack or environment uses it.
+ * Returns the last values file that is neither shared nor encrypted. The chart's own values.yaml
+ * qualifies only if no other stack or environment uses it.
  */
 async function findValuesFile(
   chart: string,
@@ -260,7 +258,10 @@ async function findValuesFile(
   return undefined;
 }
 
-/** An extra template makes Helm print the merged values, which include the defaults of downloaded dependencies. */
+/**
+ * Reads a chart's merged values by adding a template that prints them. They include the defaults of
+ * downloaded dependencies.
+ */
 async function readValues(
   chart: SelectedFile,
   draft: DraftCommit,

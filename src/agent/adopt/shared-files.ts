@@ -15,11 +15,11 @@ import { readEditable } from "./draft-commit.ts";
 
 /** Finds the files of a repository that more than one build reads. */
 export class SharedFiles {
-  /** The kustomizations, charts and symlinks that name each path. */
+  /** For each path, the kustomizations, charts and symlinks that refer to it. */
   readonly #users = new Map<string, Set<TreeEntry>>();
   readonly #others: readonly StackConfig[];
 
-  /** @param others The other stacks that follow the same branch. */
+  /** @param otherStacks The other stacks that follow the same branch. */
   static async read(
     entries: readonly TreeEntry[],
     source: SourcePort,
@@ -55,7 +55,7 @@ export class SharedFiles {
     );
   }
 
-  /** Whether something besides that build reads a patch, a resource or a values file. */
+  /** Whether anything besides `build` reads this patch, resource or values file. */
   isFileShared(path: string, build: string): boolean {
     return (
       this.#isUsed(path, build) ||

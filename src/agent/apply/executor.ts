@@ -22,7 +22,9 @@ import {
   type StepOptions,
 } from "./steps.ts";
 
-/** A step that was started. */
+/**
+ * A step that a pass attempted. `why` is `answer` for the removal of a revert request's annotation.
+ */
 export interface PassStep {
   readonly id: string;
   readonly why: WriteStep["why"] | "prune" | "answer";
@@ -31,8 +33,8 @@ export interface PassStep {
 
 export interface Execution {
   /**
-   * The executed plan. For an object whose slow write has just ended, it has the earlier plan that
-   * the write came from.
+   * The executed plan. An object whose slow write has just finished has the plan that started the
+   * write.
    */
   readonly plan: Plan;
   /** The outcome of each step of the plan. */
@@ -221,8 +223,8 @@ function hasSteps({ active, orphans }: Plan): boolean {
 }
 
 /**
- * Puts back the plans of slow writes that have ended, so that they are recorded and reported like
- * any other write.
+ * Restores the original plans of slow writes that have finished, so that they are recorded and
+ * reported like any other write.
  */
 function withEarlierPlans(plan: Plan, ended: ReadonlyMap<ObjectKey, SlowWrite>): Plan {
   if (ended.size === 0) return plan;

@@ -29,7 +29,9 @@ export interface StepOptions {
   readonly concurrency: number;
   /** Checked before each write: false once a newer commit is selected or the Lease is lost. */
   readonly mayWrite: () => boolean;
-  /** Sends a step's requests. It may stop waiting for them and return `undefined`. */
+  /**
+   * Sends a step's requests. Returns `undefined` if they are slow and continue in the background.
+   */
   readonly send?: (
     step: Step | AcknowledgeStep,
     request: () => Promise<Outcome>,
@@ -65,7 +67,10 @@ export async function executeSteps(
   );
 }
 
-/** Removes the annotation of each revert request after the object's own step. A crash in between only repeats the revert. */
+/**
+ * Removes the annotation of each revert request, after the object's write. A crash between the two
+ * only repeats the revert.
+ */
 export async function acknowledgeRevertRequests(
   objects: readonly ObjectPlan[],
   writes: ReadonlyMap<ObjectKey, Outcome>,

@@ -26,14 +26,14 @@ import type { Watches } from "./watches.ts";
 export class Autoscalers {
   readonly #cluster: ClusterPort;
   readonly #watches: Watches;
-  /** By kind. Empty if the kind is not served. */
+  /** The `apiVersion` of each autoscaler kind. Empty if the kind is not served. */
   readonly #apiVersions = new Map<string, string>();
   #selections: readonly Selection[] = [];
 
   constructor(cluster: ClusterPort, watches: Watches, configured?: readonly AutoscalerEntry[]) {
     this.#cluster = cluster;
     this.#watches = watches;
-    // With a known version, a watch can wait for its CRD, which may be in Git.
+    // Knowing the version lets a watch start before its CRD, which may be in Git, is installed.
     for (const entry of autoscalerEntries(configured)) {
       const { group, kind } = parseKind(entry.kind);
       this.#apiVersions.set(kind, `${group}/${entry.version}`);
@@ -62,7 +62,7 @@ export class Autoscalers {
     return selections;
   }
 
-  /** While a list fails, its last known autoscalers still count. */
+  /** Returns the watched autoscalers. If a list is failing, its last known objects are used. */
   read(): Snapshot["autoscalers"] {
     const live: JsonObject[] = [];
     const listErrors = new Map<string, string>();
@@ -93,7 +93,7 @@ function isOwnedByKeda(object: JsonObject): boolean {
   );
 }
 
-/** @param facts By `apiVersion/kind`. */
+/** Maps each kind key to the path of its replica count. @param facts Keyed by `apiVersion/kind`. */
 export function indexReplicasPaths(
   facts: ReadonlyMap<string, KindFacts>,
 ): ReadonlyMap<string, string> {
@@ -106,7 +106,7 @@ export function indexReplicasPaths(
   );
 }
 
-/** The autoscalers that could scale a live object, for a command that starts no watch. */
+/** Lists the autoscalers that could scale a live object. For commands that start no watch. */
 export async function listAutoscalers(
   cluster: ClusterPort,
   object: JsonObject,

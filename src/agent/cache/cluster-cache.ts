@@ -60,15 +60,18 @@ import { haveSameIndex, indexRevision, type RevisionIndex } from "./revision-ind
 import { Watches } from "./watches.ts";
 
 /**
- * The most objects that are watched by name: targets outside the stack, and objects in Git that are
- * not members yet.
+ * The maximum number of objects watched by name: targets outside the stack, and objects in Git that
+ * are not members yet.
  */
 const NAMED_WATCHES_MAX = 500;
 
-/** Each link between a custom resource and its workloads may need a watch. A longer chain continues in the next pass. */
+/**
+ * The maximum length of an ownerReference chain that one pass follows. Each level may need a new
+ * watch, and a longer chain continues in the next pass.
+ */
 const OWNER_DEPTH_MAX = 8;
 
-/** Used for a kind that is not served, whose status conventions are unknown. */
+/** The default for a kind that is not served, whose status conventions are unknown. */
 export const NO_FACTS: KindFacts = {
   hasStatusSubresource: false,
   declaresObservedGeneration: false,
@@ -100,15 +103,21 @@ interface ObserveOptions {
   readonly mayWrite: boolean;
 }
 
-/** The observed state of one stack. An observation costs in proportion to the keys in the work queue. */
+/**
+ * The observed state of one stack. The cost of `observe` is proportional to the number of queued
+ * keys.
+ */
 export class ClusterCache {
   readonly watches: Watches;
   readonly kinds: MemberKinds;
-  /** Shared with the planner, which checks the membership of the same objects. */
+  /**
+   * Memoized results. They are shared with the planner, which checks the membership of the same
+   * objects.
+   */
   readonly memos = new Memos();
   /**
-   * Watches that use the agent's identity. They are separate so that a tenant's manifest cannot
-   * read through them.
+   * Watches that use the agent's identity. They are kept separate so that a tenant's manifests
+   * cannot read through them.
    */
   readonly #ownWatches: Watches;
   readonly #setup: StackSetup;
@@ -129,9 +138,11 @@ export class ClusterCache {
   readonly #edits = new Map<ObjectKey, WatchedHistory>();
   readonly #members = new Set<ObjectKey>();
   readonly #orphans = new Set<ObjectKey>();
-  /** By `apiVersion/kind`. */
+  /** Keyed by `apiVersion/kind`. */
   readonly #facts = new Map<string, KindFacts>();
-  /** Keys to read again at the next observation, without requesting one. */
+  /**
+   * Keys to refresh at the next observation. Unlike the work queue, adding a key requests no pass.
+   */
   readonly #dirty = new Set<ObjectKey>();
   #named: ReadonlyMap<ObjectKey, ObjectRef> = new Map();
   #revision: { readonly desired: DesiredState; readonly index: RevisionIndex } | undefined;
@@ -153,7 +164,7 @@ export class ClusterCache {
     this.#catalogue = indexAssociations(setup.rules.associations);
   }
 
-  /** `undefined` before the first observation. */
+  /** The rollout status of each object. `undefined` before the first observation. */
   get rollouts(): Snapshot["rollouts"] | undefined {
     return this.#version === 0 ? undefined : this.#rolloutStatuses;
   }
@@ -168,12 +179,15 @@ export class ClusterCache {
     return this.#orphans;
   }
 
-  /** Grows with each observation that finds a change. */
+  /** A counter that increases with each observation that finds a change. */
   get version(): number {
     return this.#version;
   }
 
-  /** Sends requests only for new watches and unknown kinds. @throws {ClusterError} */
+  /**
+   * Updates the cache from the watches. It sends requests only for new watches and unknown kinds.
+   * @throws {ClusterError}
+   */
   async observe(desired: DesiredState, options: ObserveOptions): Promise<ObservedState> {
     const index = this.#indexOf(desired);
     await this.#watch(index, options);
@@ -189,7 +203,7 @@ export class ClusterCache {
     // There is no `await` after the last refresh, so the result is consistent.
     const changed = this.#refresh(index);
     if (this.#related.needsNewWatch) {
-      // Only the live objects show which related objects are needed.
+      // The related objects to watch depend on the live objects, so their watches start only now.
       this.watches.set([
         ...this.watches.all.map(({ selection }) => selection),
         ...this.#related.selections,
@@ -218,7 +232,10 @@ export class ClusterCache {
     };
   }
 
-  /** Forbidden watches without which drift, health or a suspension would go unnoticed. */
+  /**
+   * Returns an error for each forbidden watch that is needed to detect drift, health or a
+   * suspension.
+   */
   findErrors(): readonly ErrorStatus[] {
     const errors = this.#setup.ports.cluster.findErrors();
     const state = this.#ownWatches.stateOf(namedSelection(this.#state.ref));
@@ -229,7 +246,7 @@ export class ClusterCache {
     ];
   }
 
-  /** Warnings about what the stack's permissions hide. */
+  /** Returns warnings about objects that the stack lacks the permission to see. */
   findWarnings(): readonly Warning[] {
     return [...this.#setup.ports.cluster.findWarnings(), ...this.#owned.findWarnings()];
   }
@@ -261,7 +278,8 @@ export class ClusterCache {
   async readOwned(object: JsonObject, lists: OwnedLists): Promise<OwnedResources | undefined> {
     const { namespace } = idOf(object);
     const cached = this.#rolloutStatuses.get(objectKey(idOf(object)));
-    // For a cluster-scoped resource, listing every namespace would take too long.
+    // Search only the namespaces known to have its workloads: for a cluster-scoped resource,
+    // listing all would take too long.
     const used = new Set(cached?.owned?.objects.map((each) => idOf(each).namespace));
     const selections = this.#namespacesOf(object)
       .filter((each) => each === namespace || used.has(each))
@@ -297,7 +315,10 @@ export class ClusterCache {
     this.#dirty.add(key);
   }
 
-  /** A kind that leaves the inventory is never pruned again, so a fresh LIST has to confirm that it is empty. */
+  /**
+   * Whether the kind may still have members. A kind that leaves the inventory is never pruned
+   * again, so a fresh LIST must confirm that it is empty.
+   */
   async mayHaveMembers(kind: string): Promise<boolean> {
     if (this.kinds.gone.has(kind)) return false;
     const { ports, rules } = this.#setup;
@@ -320,7 +341,7 @@ export class ClusterCache {
     }
   }
 
-  /** Whether a member may still carry an earlier name of the stack. */
+  /** Whether any member may still be labelled with an earlier name of the stack. */
   hasEarlierMembers(): boolean {
     const { rules } = this.#setup;
     const labels = [...rules.earlierSets].map((set) => memberLabel(set));
@@ -334,7 +355,10 @@ export class ClusterCache {
     });
   }
 
-  /** The watch for an earlier name may still show an object that has been relabelled. */
+  /**
+   * Whether the object has the stack's current label. The watch for an earlier name may still show
+   * it after it was relabelled.
+   */
   #hasCurrentName(key: ObjectKey): boolean {
     const versions = [
       this.#responses.written.get(key),
@@ -445,7 +469,8 @@ export class ClusterCache {
       ];
       if (!changes.includes(true)) keys.delete(key);
     }
-    // A custom resource may have been refreshed before the workload whose pod template it uses.
+    // Refresh the custom resources that take their pod template from a changed workload. They may
+    // have been refreshed before it.
     for (const key of keys) {
       for (const reader of this.#owned.readersOf(key)) {
         if (this.#refreshRolloutStatus(reader)) keys.add(reader);
@@ -534,7 +559,7 @@ export class ClusterCache {
   }
 
   /**
-   * Copies what only a watch can see: the last state of a deleted Job, and the changes of
+   * Copies the data that only a watch provides: the last state of a deleted Job, and the changes of
    * individual writes.
    */
   #refreshHistory(key: ObjectKey, watches: readonly ResourceWatch[]): boolean {

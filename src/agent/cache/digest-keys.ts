@@ -8,7 +8,7 @@ import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { createAgentNamespace } from "../state/store.ts";
 import type { Watches } from "./watches.ts";
 
-/** One Secret for the whole installation. */
+/** The Secret that holds the keys. All stacks of an installation share it. */
 const KEYS_NAME = "lockstep-digest-keys";
 
 /** How long to wait after the Secret could not be created. */
@@ -31,7 +31,10 @@ export class DigestKeys {
     this.selection = namedSelection(this.#ref);
   }
 
-  /** Creates missing keys. A process that may not write uses temporary ones, under which all content is a new baseline. */
+  /**
+   * Returns the keys, and creates their Secret if it is missing. Without `mayCreate` it uses
+   * temporary keys, so all content counts as a new baseline.
+   */
   async read(watches: Watches, mayCreate: boolean): Promise<Keys> {
     const { clock, contentKeys } = this.#ports;
     const state = watches.stateOf(this.selection);
@@ -77,7 +80,10 @@ export class DigestKeys {
     }
   }
 
-  /** Opened keys cache their digests, so they are reused while the Secret's data stays the same. */
+  /**
+   * Loads the keys from the Secret. They cache their digests, so they are reused until the Secret's
+   * data changes.
+   */
   #open(secret: JsonObject): Keys {
     const { data } = secret;
     if (this.#opened === undefined || !isJsonEqual(this.#opened.data, data)) {

@@ -42,7 +42,9 @@ export class MemberKinds {
   readonly #state: State;
   readonly #watches: Watches;
   readonly #backoff = new Map<string, { readonly untilMs: number; readonly count: number }>();
-  /** The versions of the CRD and APIService watches. A change ends all backoffs. */
+  /**
+   * The combined state versions of the CRD and APIService watches. A change clears all backoffs.
+   */
   #apiVersions = "";
   #inGit: readonly string[] = [];
   #watched: KindAtVersion[] = [];
@@ -62,9 +64,8 @@ export class MemberKinds {
 
   /**
    * Returns the member watches for the revision and the inventory.
-   *
-   * @param unknown Kinds that were not served at checkout, so that the scope of their objects is a
-   * guess.
+   * @param unknownKinds Kinds that were not served at checkout, so it is unknown whether they are
+   * namespaced.
    */
   async select(
     index: RevisionIndex,
@@ -111,7 +112,10 @@ export class MemberKinds {
     }
   }
 
-  /** Kinds whose members may not all be visible. Read this together with the members, since a watch can fail at any time. */
+  /**
+   * Returns the kinds whose members may not all be visible. Call it when reading the members,
+   * because a watch can fail at any time.
+   */
   findListFailures(): Pick<Snapshot, "listFailed" | "listForbidden"> {
     const listFailed = new Map(this.#unserved.map((kind) => [kind, NOT_SERVED]));
     const listForbidden = new Map<string, string>();
@@ -129,7 +133,10 @@ export class MemberKinds {
     return { listFailed, listForbidden };
   }
 
-  /** Kinds in Git whose watch has failed after a good list. Their cached objects may be out of date. */
+  /**
+   * Warns about kinds in Git whose watch failed after a successful list. Their cached objects may
+   * be out of date.
+   */
   findStale(): readonly Warning[] {
     return this.#selections().flatMap((selection) => {
       const where = kindKeyOf(selection);
@@ -150,7 +157,10 @@ export class MemberKinds {
     );
   }
 
-  /** A group that was down when the state was rebuilt is recorded as a wildcard, until its kinds can be searched. */
+  /**
+   * Returns the kinds in the inventory. An API group that was down when the state was rebuilt is
+   * recorded as a wildcard, which is replaced here once the group responds.
+   */
   async #readRecorded(): Promise<ReadonlySet<string>> {
     const kinds = new Set((await this.#state.read()).content.scope.kinds);
     for (const text of kinds) {
@@ -182,8 +192,8 @@ function explainListFailure(state: WatchState | undefined): string | undefined {
 }
 
 /**
- * A kind is removed if no CRD defines it and no aggregated API server has its group. A CRD is
- * deleted only after its last object.
+ * Whether no CRD defines the kind and no aggregated API server has its group. A CRD is deleted only
+ * after its last object, so no members remain.
  */
 async function isKindRemoved(cluster: ClusterPort, kindText: string): Promise<boolean> {
   const { group, kind } = parseKind(kindText);

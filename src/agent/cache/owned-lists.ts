@@ -30,6 +30,7 @@ export class OwnedLists {
   }
 
   /**
+   * Lists what a custom resource owns.
    * @param object The custom resource, freshly read.
    * @param cached Its rollout status from before this round.
    */
@@ -39,7 +40,8 @@ export class OwnedLists {
     cached: RolloutStatus | undefined,
   ): Promise<OwnedResources | undefined> {
     const key = [...new Set(selections.map(({ namespace }) => namespace))].join();
-    // An operator updates its workloads before its status, so the lists must not be older than the status.
+    // Reuse the lists only if the resource is unchanged. An operator updates its workloads before
+    // its status, so the lists must not be older than the status.
     const isKnown = cached && resourceVersionOf(cached.object) === resourceVersionOf(object);
     const listed = (isKnown ? this.#lists.get(key) : undefined) ?? this.#list(selections);
     this.#lists.set(key, listed);
@@ -70,7 +72,8 @@ export class OwnedLists {
 }
 
 /**
- * Returns `undefined` for a resource that is known to own no workloads, which is the usual case.
+ * Summarizes what a custom resource owns. Returns `undefined` if it is known to own no workloads,
+ * which is the usual case.
  */
 export function describeOwned(
   descendants: readonly JsonObject[],
@@ -92,7 +95,10 @@ export function describeOwned(
   };
 }
 
-/** A workload whose pods cannot be seen would never count as rolled out. */
+/**
+ * Whether the workload's pods could be listed. If not, it is ignored, because it would never count
+ * as rolled out.
+ */
 function hasVisiblePods(object: JsonObject, missing: ReadonlySet<string>): boolean {
   const { kind, namespace } = idOf(object);
   return (

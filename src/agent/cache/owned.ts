@@ -30,8 +30,9 @@ interface Root {
 }
 
 /**
- * The workloads and pods that a stack's custom resources own. They are watched in the namespaces that have such a resource,
- * together with any custom kind that owns some of them and may be a link in the chain. An event enqueues only the owners.
+ * Tracks the workloads and pods that a stack's custom resources own. It watches them in each
+ * namespace that has a custom resource, together with any custom kinds that are intermediate
+ * owners. A watch event enqueues only the owning resources.
  */
 export class OwnedObjects {
   readonly #cluster: ClusterPort;
@@ -42,10 +43,10 @@ export class OwnedObjects {
   readonly #rootsByUid = new Map<string, ObjectKey>();
   readonly #rootsByNamespace = new Map<string, Set<ObjectKey>>();
   readonly #rootsBySource = new Index<ObjectKey>();
-  /** By namespace. */
+  /** Keyed by namespace. */
   #selections: ReadonlyMap<string, readonly Selection[]> = new Map();
   #failures: ReadonlyMap<string, readonly ListFailure[]> = new Map();
-  /** By `apiVersion/kind`. */
+  /** Keyed by `apiVersion/kind`. */
   readonly #isNamespaced = new Map<string, boolean>();
   #needsWatches = false;
   #warnings: readonly Warning[] | undefined;
@@ -59,12 +60,12 @@ export class OwnedObjects {
     });
   }
 
-  /** Whether `watch` has work to do. */
+  /** Whether `watch` must be called to start or stop watches. */
   get needsWatches(): boolean {
     return this.#needsWatches;
   }
 
-  /** What is watched for the custom resources of a namespace. */
+  /** The selections that are watched for the custom resources of a namespace. */
   selectionsIn(namespace: string): readonly Selection[] {
     return this.#selections.get(namespace) ?? workloadsIn(namespace);
   }
@@ -86,7 +87,7 @@ export class OwnedObjects {
     for (const { apiVersion, kind, namespace } of uniqueBy(links, linkKey)) {
       const scope = (await this.#isNamespacedKind(apiVersion, kind)) ? namespace : "";
       const selection = optionalSelection({ apiVersion, kind }, scope);
-      // A cluster-scoped link may be part of a chain in any namespace.
+      // A cluster-scoped intermediate owner may own workloads in any namespace.
       for (const each of namespace === "" ? selections.values() : [selections.get(namespace)]) {
         each?.push(selection);
       }
@@ -97,7 +98,7 @@ export class OwnedObjects {
     await this.#watches.waitForInitialLists();
   }
 
-  /** After a watch has listed or failed, rebuilds the index. @returns the resources to read again. */
+  /** Rebuilds the index if a watch has listed or failed. @returns the resources to refresh. */
   takeResync(): Iterable<ObjectKey> {
     if (!this.#watches.takeResync()) return [];
     this.#index = new OwnerIndex();
@@ -117,9 +118,8 @@ export class OwnedObjects {
   }
 
   /**
-   * Returns what a custom resource owns, and enqueues its key from now on when that changes.
-   *
-   * @param resource It is not tracked if it is `undefined` or has no namespaces to search.
+   * Returns what a custom resource owns. Later changes to those objects enqueue the resource's key.
+   * @param resource Tracking stops if it is `undefined` or has no namespaces to search.
    * @param findLive Reads the stack's cache, which shows the stack's own writes before these
    * watches do.
    */
@@ -207,7 +207,10 @@ export class OwnedObjects {
     return isNamespaced;
   }
 
-  /** During a relist or an outage, the last known objects still count. */
+  /**
+   * Returns the selection's list failure, if any. A relist or an outage is not a failure, because
+   * the last known objects are used.
+   */
   #findFailure(selection: Selection): readonly ListFailure[] {
     const state = this.#watches.stateOf(selection);
     if (state === undefined || state.kind === "synced" || state.kind === "not-served") return [];
@@ -232,8 +235,8 @@ export class OwnedObjects {
   }
 
   /**
-   * The owner of an unreadable object is unknown. Operators name what they create after the custom
-   * resource, so the names are compared.
+   * Whether a forbidden list may hide a custom resource's workloads. The owner of an unreadable
+   * object is unknown, so this compares names: operators name their objects after the resource.
    */
   #mayHideWorkloads(selection: Selection, namespace: string): boolean {
     if (workloadsIn(namespace).some((each) => selectionKey(each) === selectionKey(selection))) {
@@ -249,7 +252,7 @@ export class OwnedObjects {
   }
 }
 
-/** An API error for a kind outside the stack must not fail the pass. */
+/** Ignores an API error, because a kind outside the stack must not fail the pass. */
 function ignoreApiError(error: unknown): undefined {
   if (!(error instanceof ClusterError)) throw error;
 }

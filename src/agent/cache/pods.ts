@@ -39,7 +39,10 @@ export class PodIndex {
     return this.#objects.keys();
   }
 
-  /** Reads a pod or ReplicaSet from its watch. @returns the workloads that select it, or did so before. */
+  /**
+   * Updates a pod or ReplicaSet from its watch. @returns the workloads that select it, or did so
+   * before.
+   */
   update(key: ObjectKey, watches: Watches): readonly ObjectKey[] {
     const isPod = key.startsWith("Pod/");
     if (!isPod && !key.startsWith("ReplicaSet.apps/")) return [];
@@ -65,7 +68,10 @@ export class PodIndex {
     return affected;
   }
 
-  /** The pods and ReplicaSets that a workload selects. From now on `update` reports their changes for it. */
+  /**
+   * Returns the pods and ReplicaSets that a workload selects, and registers the workload for
+   * `update`.
+   */
   track(key: ObjectKey, workload: JsonObject | undefined, paths: VersionPaths): Pods {
     const before = this.#workloads.get(key);
     if (before !== undefined) this.#workloadsByLabel.delete(before.label, key);
@@ -95,7 +101,7 @@ export class PodIndex {
   }
 }
 
-/** The namespace alone is a key too, for selectors without `matchLabels`. */
+/** Returns one index key per label, plus the bare namespace for selectors without `matchLabels`. */
 function indexKeys(namespace: string, labels: JsonObject | undefined): readonly string[] {
   return [
     ...Object.entries(labels ?? {}).map(

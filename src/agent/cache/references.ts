@@ -16,7 +16,7 @@ import { SLOW_REASON } from "../runtime/slow-requests.ts";
 import type { RevisionIndex } from "./revision-index.ts";
 import type { Watches } from "./watches.ts";
 
-/** The most referenced objects that are watched by name. */
+/** The maximum number of referenced objects watched by name. */
 const NAMED_WATCHES_MAX = 500;
 
 /** How long to wait before reading an unreadable object again. */
@@ -32,7 +32,7 @@ export class ReferencedObjects {
   readonly #remembered = new Map<ObjectKey, ConfigSourceRead>();
   readonly #retryAtMs = new Map<ObjectKey, number>();
   #used: ReadonlySet<ObjectKey> = new Set();
-  /** By `listKey`. */
+  /** Keyed by `listKey`. */
   #lists: ReadonlyMap<string, Selection> = new Map();
   #named: ReadonlyMap<ObjectKey, Selection> = new Map();
   #unwatchedCount = 0;
@@ -50,7 +50,7 @@ export class ReferencedObjects {
     return [...this.#used, ...this.#watched.keys(), ...this.#reads.keys()];
   }
 
-  /** Unreadable objects, whose entries expire without an event. */
+  /** The unreadable objects. Their cached results expire by time, not by a watch event. */
   get expiring(): Iterable<ObjectKey> {
     return this.#retryAtMs.keys();
   }
@@ -78,7 +78,10 @@ export class ReferencedObjects {
     }
   }
 
-  /** Reads one object from the watches. `written` is our own write that they may not show yet. @returns whether it changed. */
+  /**
+   * Updates one object from the watches. `written` is our own write, which they may not show yet.
+   * @returns whether it changed.
+   */
   update(key: ObjectKey, written: JsonObject | undefined): boolean {
     const [named, list] = [this.#named.get(key), this.#lists.get(listKey(scopeOfKey(key)))].map(
       (each) => each && this.#watches.stateOf(each),
@@ -90,7 +93,10 @@ export class ReferencedObjects {
     return [put(this.#watched, key, object), put(this.#reads, key, read)].includes(true);
   }
 
-  /** A fresh read counts until the next `update` of its key. */
+  /**
+   * Records a fresh read, which is used until the next `update` of its key. `undefined` means that
+   * the read is still running.
+   */
   noteRead(key: ObjectKey, read: ConfigSourceRead | undefined): void {
     if (read === undefined) {
       this.#reads.set(key, {

@@ -8,13 +8,13 @@ import { kindKeyOf, scopeOfKey } from "../runtime/selections.ts";
 import type { Watches } from "./watches.ts";
 
 /**
- * Tracks the watches for the other objects that a rollout is assessed by. Which ones are needed
- * depends on each object's live state.
+ * Watches the other objects that are needed to assess a rollout. Which are needed depends on each
+ * object's live state.
  */
 export class RelatedObjects {
   readonly #watches: Watches;
   readonly #selections = new Map<ObjectKey, readonly Selection[]>();
-  /** By kind and namespace of a selection. */
+  /** The objects that depend on related objects, keyed by the kind and namespace of those. */
   readonly #readers = new Index<ObjectKey>();
 
   constructor(watches: Watches) {
@@ -29,7 +29,7 @@ export class RelatedObjects {
     return this.selections.some((each) => this.#watches.stateOf(each) === undefined);
   }
 
-  /** The objects that a change of this one may affect. */
+  /** The objects whose rollout status may depend on the given object. */
   readersOf(key: ObjectKey): Iterable<ObjectKey> {
     if (this.#selections.size === 0) return [];
     const { kind, namespace } = scopeOfKey(key);
@@ -37,8 +37,9 @@ export class RelatedObjects {
   }
 
   /**
-   * Returns `undefined` unless every required watch is synced, because the lowest running version
-   * cannot be found from a subset of the pods.
+   * Registers an object's related selections and returns the related objects. Returns `undefined`
+   * unless every required watch is synced, because a subset of the pods cannot show the lowest
+   * running version.
    */
   track(key: ObjectKey, related: Related | undefined): readonly JsonObject[] | undefined {
     for (const each of this.#selections.get(key) ?? []) this.#readers.delete(scopeKey(each), key);
@@ -56,7 +57,10 @@ export class RelatedObjects {
   }
 }
 
-/** Reads the related objects from the API server; `undefined` without the permission. @throws {ClusterError} */
+/**
+ * Lists the related objects from the API server. Returns `undefined` if a required list is
+ * forbidden. @throws {ClusterError}
+ */
 export async function listRelated(
   related: Related,
   cluster: ClusterPort,

@@ -10,8 +10,8 @@ import { hasCaughtUp, isNewer } from "../runtime/selections.ts";
 export class ResponseCache {
   readonly #written = new Map<ObjectKey, JsonObject>();
   /**
-   * Objects that a GET did not find. A stale entry can only hold other objects, because a create
-   * reads again first.
+   * Objects that a GET did not find. A stale entry is safe: it can only delay other objects,
+   * because a create reads again first.
    */
   readonly #absent = new Set<ObjectKey>();
 
@@ -24,7 +24,7 @@ export class ResponseCache {
     this.#written.set(key, object);
   }
 
-  /** An object that no watch has shown yet counts as terminating. */
+  /** Marks a written object that no watch has shown yet as terminating. */
   noteDeleted(key: ObjectKey): void {
     const written = this.#written.get(key);
     if (written === undefined) return;
@@ -44,7 +44,7 @@ export class ResponseCache {
     this.#written.delete(key);
   }
 
-  /** The newest known state of an object. `undefined`: it has to be read. */
+  /** The newest known state of an object, or `undefined` if it must be read. */
   observe(key: ObjectKey, watches: readonly ResourceWatch[]): Observation | undefined {
     const object = this.newest(key, watches);
     if (object !== undefined) {
@@ -68,8 +68,8 @@ export class ResponseCache {
   }
 
   /**
-   * Returns our own write while the watches lag behind it. Afterwards it returns what they show,
-   * even if the object is gone.
+   * Returns our own write while the watches lag behind it. Once they catch up, returns the watched
+   * object, or `undefined` if it is gone.
    */
   newest(key: ObjectKey, watches: readonly ResourceWatch[]): JsonObject | undefined {
     const watched = watches
@@ -79,7 +79,8 @@ export class ResponseCache {
     if (written === undefined) return watched;
     if (watched !== undefined && isTruncated(watched, written)) return written;
     const caughtUp = watches.filter((each) => hasCaughtUp(each.state(), written));
-    // Membership comes from the lists by label, so the write is kept until one of those has it.
+    // Membership comes from the label-selector watches, so keep the write until one of those has
+    // caught up.
     if (caughtUp.some(({ selection }) => selection.name === "")) this.#written.delete(key);
     if (caughtUp.length > 0) return watched;
     return watched !== undefined && uidOf(watched) === uidOf(written) && isNewer(watched, written)
@@ -88,7 +89,10 @@ export class ResponseCache {
   }
 }
 
-/** For a moment after a CRD changes, open watches still drop the fields that its old schema lacks. */
+/**
+ * Whether the watch dropped fields of our write. For a moment after a CRD changes, open watches
+ * still drop fields that its old schema lacks.
+ */
 function isTruncated(watched: JsonObject, written: JsonObject): boolean {
   return (
     resourceVersionOf(watched) === resourceVersionOf(written) &&

@@ -7,17 +7,17 @@ import { listKey } from "../../core/rollout/restart/source-view.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 import type { RevisionIndex } from "./revision-index.ts";
 
-/** The most Secrets that are read after a new edit. */
+/** The maximum number of Secrets to read after a new live edit. */
 const READS_MAX = 500;
 
 /**
- * Reads the unwatched Secrets that the stack's workloads use. Their values may have been pasted
- * into a live object, and must be known to be masked.
+ * Reads the unwatched Secrets that the stack's workloads use, so that their values can be masked if
+ * a user pastes them into a live object.
  */
 export class UnwatchedSecrets {
   readonly #ports: Pick<StackPorts, "cluster" | "digest">;
   /**
-   * Digests of the edits that caused the last read, so that lasting drift sends no further
+   * Digests of the edits that caused the last read, so that unchanged drift causes no further
    * requests.
    */
   #edits: ReadonlySet<string> = new Set();

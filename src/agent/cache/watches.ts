@@ -24,7 +24,7 @@ export class Watches {
   readonly #ports: Ports;
   readonly #queue: Pick<WorkQueue, "add" | "requestPass">;
   readonly #watches = new Map<string, ResourceWatch>();
-  /** By `scopeKey`. */
+  /** Keyed by `scopeKey`. */
   readonly #byScope = new Index<ResourceWatch>();
   readonly #listed = new Trigger();
   #needsResync = false;
@@ -42,7 +42,7 @@ export class Watches {
     return this.#watches.get(selectionKey(selection))?.state();
   }
 
-  /** The watches that could show an object, at any API version. */
+  /** The watches that could contain an object, at any API version. */
   covering(key: ObjectKey): readonly ResourceWatch[] {
     const { kind, namespace } = scopeOfKey(key);
     const inNamespace = namespace === "" ? [] : this.#byScope.get(`${kind} ${namespace}`);

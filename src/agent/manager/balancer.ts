@@ -4,7 +4,7 @@ import type { Membership } from "./membership.ts";
 
 /** How long a free Lease is left to the other replicas. */
 const FREE_LEASE_WAIT_MS = 12_000;
-/** The pause in hand-overs after the other replicas left a stack without a leader. */
+/** How long to stop handing stacks over after the other replicas left a stack without a leader. */
 const BACKOFF_MS = 300_000;
 
 /** Keeps the number of Leases that this replica holds at its share of the stacks. */
@@ -12,7 +12,10 @@ export class StackBalancer {
   readonly #members: Membership;
   readonly #stacks: number;
   readonly #clock: ClockPort;
-  /** Includes Leases that are being acquired, because all stacks try at the same time. */
+  /**
+   * The Leases that this replica holds or is acquiring. The latter count because all stacks try at
+   * the same time.
+   */
   readonly #held = new Set<string>();
   readonly #freeSinceMs = new Map<string, number>();
   #noHandOverUntilMs = 0;
@@ -23,7 +26,10 @@ export class StackBalancer {
     this.#clock = clock;
   }
 
-  /** `lease.hold`, except that a free Lease beyond the share is left to the other replicas for a while. */
+  /**
+   * Like `lease.hold`, but a replica that already has its share first leaves a free Lease to the
+   * others for a while.
+   */
   async hold(lease: LeasePort, name: string): Promise<LeaseState> {
     const state = await lease.hold(name, () => this.#reserve(name));
     if (state.kind === "held") this.#held.add(name);
@@ -41,7 +47,10 @@ export class StackBalancer {
     );
   }
 
-  /** If this returns true, the Lease no longer counts as held, and the caller must release it. */
+  /**
+   * Gives up a Lease if this replica holds too many. If it returns true, the caller must release
+   * the Lease.
+   */
   shed(name: string): boolean {
     return this.hasSurplus && this.#held.delete(name);
   }

@@ -17,7 +17,7 @@ import type { PassOutcome, Reconciler } from "../reconcile/reconciler.ts";
 /** The stacks as of their last passes, for the status page. It is kept in memory only. */
 export interface LiveView {
   read(): PageDocument;
-  /** Calls back after each pass. @returns the stop function. */
+  /** Calls back after each pass. @returns a function that stops the calls. */
   watch(onChange: () => void): () => void;
 }
 

@@ -8,7 +8,7 @@ import { warnOnApiError } from "../runtime/errors.ts";
 import { pause, Timer } from "../runtime/timers.ts";
 import type { StackBalancer } from "./balancer.ts";
 
-/** How often a running pass is checked for a change that makes "in sync" untrue. */
+/** How often a running pass checks whether the stack is still in sync. */
 const CHECK_MS = 1_000;
 
 /** How long the first fetch may take before the status reports that the stack is not enforced. */
@@ -17,15 +17,19 @@ const FIRST_FETCH_MS = 10_000;
 export interface RunOptions {
   readonly signal: AbortSignal;
   readonly schedule: SchedulePort;
-  /** Without a Lease, this process is the only writer. */
+  /** If `undefined`, this process is assumed to be the only writer. */
   readonly lease: LeasePort | undefined;
   /** Shares the stacks with other replicas. Without it, a free Lease is always acquired. */
   readonly balancer?: StackBalancer | undefined;
-  /** The caller has more to write, and releases the Lease itself. */
+  /**
+   * Keeps the Lease when the run ends, for a caller that has more to write and releases it itself.
+   */
   readonly keepsLease?: boolean;
-  /** Called after each pass, and without an outcome when the status changes during one. */
+  /**
+   * Called after each pass with its outcome, and without one when the status changes during a pass.
+   */
   readonly onStatus: (status: StackStatus, outcome?: PassOutcome) => void;
-  /** Checked after each pass. */
+  /** Called after each pass. Returning true ends the run. */
   readonly isDone?: (outcome: PassOutcome) => boolean;
 }
 
@@ -100,8 +104,8 @@ async function renew(
 }
 
 /**
- * Hands the stack to another replica if this one leads too many. A busy stack stays, so that none
- * of our writes arrives after one of the next leader.
+ * Hands the stack to another replica if this one leads too many. A busy stack is not handed over,
+ * so that none of our writes can arrive after the next leader's.
  */
 async function rebalance(
   stack: Reconciler,
@@ -129,8 +133,8 @@ async function fetchTip({ errors, queue, source, watchdog }: Reconciler): Promis
 }
 
 /**
- * No pass runs before the first fetch ends. If that is slow, the previous leader's status is marked
- * as outdated.
+ * Waits for the first fetch, before which no pass runs. If it is slow, the previous leader's status
+ * is marked as outdated.
  */
 async function awaitFirstFetch(
   stack: Reconciler,
@@ -188,7 +192,7 @@ async function passLoop(
   timer.stop();
 }
 
-/** Runs a pass, and withdraws "in sync" during it as soon as a change is known. */
+/** Runs a pass. If a change is detected meanwhile, the stack stops reporting "in sync" at once. */
 async function runPass(stack: Reconciler, { onStatus }: RunOptions): Promise<PassOutcome> {
   const timer = new Timer(stack.setup.ports.clock);
   let flushed: Promise<void> | undefined;
@@ -213,7 +217,7 @@ async function flushStatus({ recorder, setup }: Reconciler): Promise<void> {
 /** The pause between passes, which merges a burst of events. */
 const PAUSE_MS = 20;
 
-/** The pause while another client keeps writing against us. */
+/** The pause between passes while another client keeps undoing our writes. */
 const CONTENDED_PAUSE_MS = 1_000;
 
 /**
@@ -233,7 +237,7 @@ const WINDOW_MS = 60_000;
 
 /** Slows the loop down in a fight. Edits of many different objects are all reverted at full speed. */
 class PassRateLimit {
-  /** Oldest first. */
+  /** When each object was last reverted, oldest first. */
   readonly #revertedAtMs = new Map<string, number>();
   #repeatsAtMs: readonly number[] = [];
   #futilePasses = 0;

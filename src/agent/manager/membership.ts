@@ -5,7 +5,10 @@ import type { LogPort } from "../../ports/log-port.ts";
 import { pause } from "../runtime/timers.ts";
 
 const HEARTBEAT_MS = 2_000;
-/** Shorter than a Lease, so that the shares have grown by the time a dead replica's Leases expire. */
+/**
+ * How long a heartbeat is valid. It is shorter than a Lease, so that the shares have grown by the
+ * time a dead replica's Leases expire.
+ */
 const EXPIRY_MS = 8_000;
 
 interface MembershipOptions {
@@ -21,11 +24,17 @@ interface Peer extends Heartbeat {
   readonly id: string;
   /** When its heartbeat was seen to change, on our clock: clocks of different machines are never compared. */
   readonly seenAtMs: number;
-  /** A heartbeat that was seen only once may be a dead replica's last. */
+  /**
+   * Whether the heartbeat was seen to advance. One that was seen only once may be from a dead
+   * replica.
+   */
   readonly hasChanged: boolean;
 }
 
-/** Tracks which replicas run the same stacks. It only guides the sharing; the stacks' Leases decide who writes. */
+/**
+ * Tracks which replicas run the same stacks. This is used only for balancing; the stacks' Leases
+ * decide who writes.
+ */
 export class Membership {
   readonly #options: MembershipOptions;
   #peers: readonly Peer[] = [];
@@ -58,7 +67,10 @@ export class Membership {
     );
   }
 
-  /** A webhook reaches one replica, but another one may lead the stack. */
+  /**
+   * Relays a webhook to the other replicas through the next heartbeat, because one of them may lead
+   * the stack.
+   */
   relayWebhook(): void {
     this.#webhooks += 1;
   }

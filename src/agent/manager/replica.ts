@@ -9,7 +9,10 @@ interface ReplicaOptions {
   readonly webhooks: WebhookRouter;
 }
 
-/** Runs all stacks of a process as one of several replicas that share them. A single stack needs only its own Lease. */
+/**
+ * Runs the process's stacks and balances them with the other replicas. A single stack needs no
+ * balancing, only its Lease.
+ */
 export async function runAsReplica<
   Opened extends { readonly stack: Reconciler; readonly lease: LeasePort },
 >(

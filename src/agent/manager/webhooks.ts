@@ -5,7 +5,10 @@ import { Timer, throttle } from "../runtime/timers.ts";
 /** The shortest time between two fetches that webhooks cause. */
 const SOURCE_INTERVAL_MS = 250;
 
-/** The same for reads of pull requests. It is longer, because forges limit API requests. */
+/**
+ * The shortest time between two pull request reads that webhooks cause. Forges rate-limit API
+ * requests.
+ */
 const FORGE_INTERVAL_MS = 10_000;
 
 /** Routes webhooks to stacks. A payload is not trusted: it only causes a throttled fetch, so a replay does no harm. */
@@ -18,7 +21,7 @@ export class WebhookRouter {
     readonly triggers: readonly (() => void)[];
   }>();
 
-  /** @returns a function that removes the stack. */
+  /** Routes webhooks to a stack. @returns a function that removes the route. */
   add(
     { pullRequests, setup, source }: Pick<Reconciler, "pullRequests" | "setup" | "source">,
     refreshPreviews: () => void = () => undefined,
@@ -45,7 +48,10 @@ export class WebhookRouter {
     for (const route of this.#routes) route.refreshPreviews();
   }
 
-  /** Triggers the stacks of these repositories, or all stacks if none of them is a URL. @returns how many. */
+  /**
+   * Triggers the stacks of these repositories, or all stacks if none is a valid URL. @returns the
+   * number of stacks triggered.
+   */
   trigger(repositories: readonly string[]): number {
     const keys = new Set(repositories.map(repositoryKey));
     keys.delete(undefined);

@@ -91,7 +91,7 @@ async function readSecrets({ cache, otherStacks, source: { active } }: Reconcile
       await cache.observe(desired, { unknownKinds, unmanaged: [], mayWrite: false });
     }
   } catch (error) {
-    // A user who may read only this object still gets a result.
+    // Ignore API errors, so that a user who may read only this object still gets a result.
     if (!(error instanceof ClusterError)) throw error;
   }
   await otherStacks.readSecrets();

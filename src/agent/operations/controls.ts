@@ -19,11 +19,10 @@ export async function suspendStack(
 }
 
 /**
- * Records in the state ConfigMap that the user confirms the deletes that the prune limit holds at
+ * Records in the state ConfigMap that the user confirmed the deletes that the prune limit holds at
  * the tip.
- *
  * @param revision The tip's SHA, or a prefix of it.
- * @returns false if that is not the tip.
+ * @returns false if `revision` is not the tip.
  * @throws {ClusterError}
  */
 export async function confirmPrune(stack: Reconciler, revision: string): Promise<boolean> {

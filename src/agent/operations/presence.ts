@@ -31,9 +31,9 @@ export function identityOfStack({
 }
 
 /**
- * Stops a command that is aimed at the wrong cluster before it writes anything.
- *
- * @throws {ClusterError} `no-such-stack` unless the cluster has the state or a member of one of the stacks.
+ * Guards against the wrong cluster before a command writes anything.
+ * @throws {ClusterError} `no-such-stack` unless the cluster has the state or a member of one of the
+ * stacks.
  */
 export async function requireStackInCluster(stacks: readonly StackIdentity[]): Promise<void> {
   for (const { stateIds, ports } of stacks) {

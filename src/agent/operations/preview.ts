@@ -13,8 +13,8 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
  * Plans the next pass without executing it. It sends dry runs, but writes to neither the cluster
  * nor the repository.
  *
- * The result lists no objects if no plan could be made, or if the requested ref cannot be read. A
- * stored status or the active revision would otherwise be mistaken for the plan.
+ * The result lists no objects if planning failed or the requested ref cannot be read, so that an
+ * older status is not mistaken for the plan.
  */
 export async function previewStack(
   stack: Reconciler,

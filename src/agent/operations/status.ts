@@ -5,9 +5,8 @@ import { withSuspension } from "../../core/report/status/suspension.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /**
- * The stored status, with whether an agent is keeping it current. `undefined` if no agent has
- * written one.
- *
+ * Reads the stored status, and adds whether an agent is keeping it current. Returns `undefined` if
+ * no agent has written one.
  * @throws {ClusterError} if the state ConfigMap cannot be read.
  */
 export async function readStatusWithLiveness(stack: Reconciler): Promise<StackStatus | undefined> {

@@ -13,7 +13,7 @@ import { pause } from "../runtime/timers.ts";
 /** How often the status is read while another agent holds the Lease. */
 const HOLDER_POLL_MS = 1_000;
 
-/** The time that a request gets even if the timeout has almost passed. */
+/** The minimum time-out for a request, even when the sync's deadline is closer. */
 const REQUEST_MS_MIN = 5_000;
 
 const TIMED_OUT = "timed out";
@@ -120,7 +120,7 @@ async function waitForHolder(
   );
 }
 
-/** Finds the reason in the holder's status why it has not finished. */
+/** Explains from the Lease holder's status why it has not finished. */
 function explainDelay(status: StackStatus | undefined): string | undefined {
   if (status?.notEnforcing !== undefined) {
     return `it is ${explainNotEnforcing(status.notEnforcing)}`;
@@ -133,8 +133,8 @@ function explainDelay(status: StackStatus | undefined): string | undefined {
 }
 
 /**
- * Limits the time of a request. The first one may wait for a credential plugin, or for a server
- * that asked for a long delay.
+ * Rejects if a request takes too long. A first request may be stuck on a credential plugin, or on a
+ * server that asked for a long delay.
  */
 export async function withTimeout<Result>(
   request: Promise<Result>,
@@ -151,8 +151,8 @@ export async function withTimeout<Result>(
 }
 
 /**
- * Returns the holder's status if it is final. A killed holder leaves a status too, so it counts
- * only if the Lease has been renewed since (`isAlive`).
+ * Returns the Lease holder's status if it is final. A killed holder leaves a status too, so it
+ * counts only if the Lease has been renewed since (`isAlive`).
  */
 async function readHolderStatus(
   stack: Reconciler,
@@ -165,7 +165,7 @@ async function readHolderStatus(
   if (stack.errors.has("source")) return withOwnErrors(stack, status);
   const isConfirmationPending =
     hasConfirmed && status.orphans.some(({ confirm }) => confirm === stack.source.tip);
-  // The holder has yet to see a confirmed reset.
+  // After `--confirm-reset`, the status is outdated until the holder has seen the confirmation.
   const isOutdated =
     stack.state.current?.content.revision === stack.source.tip &&
     status.refusals.some(({ code }) => code === "behind-cluster");

@@ -7,10 +7,16 @@ import {
 import { SourceError } from "../../core/model/base/errors.ts";
 import { type SourcePort } from "../../ports/source-port.ts";
 
-/** Merging takes quadratic time in the lines between the first and the last change of a file. */
+/**
+ * The maximum number of lines between a file's first and last change. Merging them takes quadratic
+ * time.
+ */
 const MERGED_LINES_MAX = 2_000;
 
-/** Starts the id of a file that both sides changed. The ids of its three versions follow. */
+/**
+ * The prefix of the blob id of a file that both sides changed. The ids of its three versions
+ * follow.
+ */
 const MERGED = "merged:";
 
 export interface MergeCommits {
@@ -20,9 +26,9 @@ export interface MergeCommits {
 }
 
 /**
- * A repository in which `head` reads as its merge into `tip`. Otherwise a branch that is behind would seem to undo the commits
- * that it lacks. A conflict is an error only for a reader of that file.
- *
+ * Creates a view of the repository in which `head` has the content of its merge into `tip`. Without
+ * the merge, a branch that is behind would seem to undo newer commits. A conflict throws only when
+ * that file is read.
  * @returns a function that gives the source for a stack's path.
  */
 export async function mergeSource(

@@ -33,20 +33,22 @@ import { readInputKeys } from "../source/render/outputs.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
 import { StackRegistry } from "../stacks/registry.ts";
 
-/** Low, so that a preview leaves most of the API connection to the sync. */
+/**
+ * The maximum number of concurrent requests. It is low so that a preview does not slow the sync.
+ */
 const CONCURRENCY = 4;
 
 /** The ports that a stack's previews use. None is shared with the sync. */
 export interface PreviewPorts {
   readonly forge: ForgePort & { readonly previews: PreviewForge };
-  /** Discards reports. */
+  /** A stub that discards reports. */
   readonly ledger: ReportBranchPort;
   readonly openSource: (stack: StackConfig) => SourcePort;
-  /** These renderers decrypt nothing. */
+  /** Opens renderers that decrypt nothing. */
   readonly openRenderers: (stack: StackConfig) => readonly Renderer[];
 }
 
-/** A pull request's head, and the repository in which it reads as merged. */
+/** A pull request's head commit, and a source in which that commit has the merged content. */
 export interface Merge {
   readonly head: string;
   readonly sourceAt: (path: string) => SourcePort;
@@ -64,7 +66,7 @@ type Rendered = CheckOut & { readonly placeholders: readonly string[] };
 /** What the preview planner reads of the running stack. */
 export type PreviewedStack = Pick<Reconciler, "setup" | "source" | "status">;
 
-/** Plans pull requests against one state of the running stack. They share a render cache. */
+/** Plans pull requests against one state of the running stack. The plans share a render cache. */
 export class PreviewPlanner {
   readonly #stack: PreviewedStack;
   readonly #ports: PreviewPorts;
@@ -189,7 +191,8 @@ export class PreviewPlanner {
     const desired = found.comparison.toPlan(after.desired);
     const previewStack = new Reconciler(this.#setupFor(merge), new StackRegistry(), {
       checkOut: async (_, { digests }) => {
-        // Receipts, which save a dry run for each untouched object, are sealed with the stack's digest key.
+        // Load the digest key. It authenticates the stored receipts, which save a dry run for each
+        // unchanged object.
         await digests?.(this.#stack.source.inputs.keySecret !== undefined);
         return { ok: true, value: { ...after, desired } };
       },
@@ -226,7 +229,10 @@ export class PreviewPlanner {
     }
   }
 
-  /** An object without a pending change carries the active manifest, so its commit need not be rendered. */
+  /**
+   * Returns the manifests of an applied commit. If none of its objects has a pending change, the
+   * active manifests are used, which saves a render.
+   */
   async #readApplied(
     commit: string,
     { objects, revision }: StackStatus,
@@ -240,7 +246,7 @@ export class PreviewPlanner {
       : readManifests(commit, this.#options);
   }
 
-  /** The stack without anything that publishes, decrypts or sends credentials. */
+  /** The stack's setup without anything that publishes, decrypts or sends credentials. */
   #setupFor({ sourceAt }: Merge): StackSetup {
     const { setup } = this.#stack;
     const { cluster, ownCluster, clock, log, digest, contentKeys } = setup.ports;
@@ -283,8 +289,8 @@ function reviewOf(problems: readonly Problem[]): Review {
 }
 
 /**
- * Turns an error that the pull request's content causes into a validation error. Any other error is
- * thrown again.
+ * Converts an error caused by the pull request's content into a validation error. Any other error
+ * is rethrown.
  */
 function asValidationError(error: unknown, where: string): Problem {
   if (

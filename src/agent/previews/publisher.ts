@@ -16,7 +16,10 @@ import { type PreviewedStack, PreviewPlanner, type PreviewPorts } from "./planne
 
 /** The shortest time between two listings of the pull requests. */
 const INTERVAL_MS = 1_000;
-/** Only the delay for a single pull request doubles. A failed round is always repeated after the first delay. */
+/**
+ * The retry delay. It doubles for a failing pull request, but stays at `firstMs` when a whole round
+ * fails.
+ */
 const BACKOFF: Backoff = { firstMs: 60_000, maxMs: 3_600_000 };
 /** The longest that a preview waits for a running pass. */
 const YIELD_MS_MAX = 10_000;
@@ -27,13 +30,16 @@ type Stack = PreviewedStack & Pick<Reconciler, "elector" | "errors" | "hasFinish
 /** The last preview of a pull request. */
 interface PreviewRecord {
   readonly head: string;
-  /** The state of the stack and the merge base at that time. */
+  /** The stack's tip and state, and the merge base, when the preview was made. */
   readonly against: string;
   readonly fingerprint?: string | undefined;
   readonly retry?: { readonly atMs: number; readonly failures: number };
 }
 
-/** Keeps one comment and one commit status up to date on each pull request that affects a stack. It runs beside the passes. */
+/**
+ * Keeps one comment and one commit status up to date on each pull request that affects a stack. It
+ * runs concurrently with the passes.
+ */
 export class PreviewPublisher {
   readonly #stack: Stack;
   readonly #ports: PreviewPorts;
@@ -59,7 +65,9 @@ export class PreviewPublisher {
     this.#trigger.fire();
   }
 
-  /** Called after each pass. */
+  /**
+   * Refreshes the previews if the pass changed the leader, tip or revision, or finished a rollout.
+   */
   notePass(): void {
     const { elector, source, hasFinished } = this.#stack;
     const state = `${elector.isLeader} ${source.tip} ${source.desired?.revision}`;
@@ -75,7 +83,7 @@ export class PreviewPublisher {
     this.refresh();
   }
 
-  /** @returns a function that stops it and closes its connections. */
+  /** Starts publishing. @returns a function that stops it and closes its connections. */
   start(schedule: SchedulePort): () => Promise<void> {
     const ending = new AbortController();
     const running = this.#run(schedule, ending.signal);
@@ -108,7 +116,7 @@ export class PreviewPublisher {
     }
   }
 
-  /** One round over the open pull requests, those with a new commit first. */
+  /** Updates the previews of the open pull requests, starting with those that have a new commit. */
   async publish(signal: AbortSignal): Promise<void> {
     const { elector, errors, setup } = this.#stack;
     this.#isRequested = false;
@@ -147,12 +155,16 @@ export class PreviewPublisher {
       if (signal.aborted || !elector.isLeader || source.tip !== tip) return;
       const isRefresh = this.#records.get(pull.number)?.head === pull.headCommit;
       await this.#handle(pull, { planner, tip, state });
-      // A new push does not queue behind the refreshes that a merge causes.
+      // Start a new round, so that a new push does not wait behind the refreshes that a merge
+      // causes.
       if (isRefresh && this.#isRequested) return;
     }
   }
 
-  /** Existing previews are not refreshed in the middle of a rollout. */
+  /**
+   * Returns the pull requests that need a preview. Existing previews are not refreshed during a
+   * rollout.
+   */
   #findDue(
     pulls: readonly OpenPullRequest[],
     against: string,
@@ -182,7 +194,10 @@ export class PreviewPublisher {
     }
   }
 
-  /** No error in one pull request, not even an internal one, stops the others or the sync. */
+  /**
+   * Updates one preview and records the result. Any error except a rate limit is only logged, so
+   * that it stops neither the other previews nor the sync.
+   */
   async #handle(pull: OpenPullRequest, round: Round): Promise<void> {
     const fingerprint = await this.#update(pull, round).catch((error: unknown) => {
       if (error instanceof ForgeError && error.code === "rate-limited") throw error;
@@ -200,7 +215,10 @@ export class PreviewPublisher {
     });
   }
 
-  /** @returns a digest of the preview's inputs, or `undefined` if it has to be tried again. */
+  /**
+   * Plans and posts one preview. @returns a digest of its inputs, or `undefined` if it must be
+   * retried.
+   */
   async #update(
     pull: OpenPullRequest,
     { planner, tip, state }: Round,
@@ -209,7 +227,7 @@ export class PreviewPublisher {
     const { previews } = this.#ports.forge;
     const { number, headCommit: head } = pull;
     const mergeBase = await previews.findMergeBase(pull, tip);
-    // Nothing is left to merge; the forge is about to close it.
+    // The pull request is already merged, and the forge is about to close it.
     if (mergeBase === head) return "";
     const merge = { head, sourceAt: await mergeSource(this.#source, { tip, mergeBase, head }) };
     const inputs = await planner.identify(merge);
@@ -234,7 +252,10 @@ export class PreviewPublisher {
     return isTransient ? undefined : fingerprint;
   }
 
-  /** The comment is posted last, because its marker records that the preview is complete. */
+  /**
+   * Posts the commit status, then the comment. The comment is last because its marker records that
+   * the preview is complete.
+   */
   async #post(
     { number, headCommit, branch, url }: OpenPullRequest,
     review: Review,

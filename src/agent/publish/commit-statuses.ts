@@ -7,12 +7,17 @@ import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublisherContext } from "./context.ts";
 
-/** A rollout's description changes with each pod, so updates are at least this far apart. */
+/**
+ * The shortest time between two progress updates. A rollout's description changes with each pod.
+ */
 const UPDATE_MS = 10_000;
 
 const BACKOFF: Backoff = { firstMs: 60_000 };
 
-/** GitHub accepts 1,000 statuses per commit and context. Progress stops here, to leave room for the outcome. */
+/**
+ * The maximum number of progress updates per commit. GitHub accepts 1,000 statuses per commit and
+ * context, and the final one must still fit.
+ */
 const UPDATES_MAX = 100;
 
 /** The number of commits whose last status is remembered. */
@@ -50,11 +55,11 @@ export class CommitStatusPublisher {
     this.#timer = new Timer(context.setup.ports.clock);
   }
 
-  /** Sends what differs from the status that the forge shows. */
+  /** Posts the next status that differs from the one on the forge. */
   publish(): void {
     const { elector, errors, setup } = this.#context;
     const { clock, proposals } = setup.ports;
-    // Without the cluster the status is out of date.
+    // Post nothing during a cluster error, because the status is then out of date.
     if (
       proposals === undefined ||
       this.#delivery !== undefined ||
@@ -77,7 +82,10 @@ export class CommitStatusPublisher {
     });
   }
 
-  /** Another leader may have posted other statuses, and left the revision that it recorded pending. */
+  /**
+   * Forgets what was posted, because another leader may have changed it. Also tracks the recorded
+   * revision, which that leader may have left pending.
+   */
   restore(recorded: string): void {
     for (const tracked of this.#commits.values()) tracked.posted = "unknown";
     if (recorded !== "") this.#track(recorded);
@@ -131,7 +139,7 @@ export class CommitStatusPublisher {
         tracked.posted = (await forge.findCommitStatus(commit, context)) ?? "none";
         return;
       }
-      // A request that fails may still have been stored.
+      // A failed request may still have taken effect.
       tracked.posted = "unknown";
       await forge.setCommitStatus(commit, {
         context,
@@ -156,7 +164,7 @@ export class CommitStatusPublisher {
   }
 }
 
-/** `undefined` if the forge needs no update. */
+/** When the next update is due, or `undefined` if the forge needs none. */
 function findDueTime(tracked: TrackedCommit, wanted: PostedStatus): number | undefined {
   const { posted, retryAtMs } = tracked;
   if (tracked.rejected.has(wanted.state)) return undefined;

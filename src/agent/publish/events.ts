@@ -18,10 +18,10 @@ import type { PassResult, PassSummary } from "../../core/report/status/summary.t
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
-/** The most Events that one pass records. The status has the rest. */
+/** The maximum number of Events per pass. The status shows the rest. */
 const EVENTS_MAX = 200;
 
-/** The most paths that one Event names. */
+/** The maximum number of paths in one Event. */
 const PATHS_MAX = 5;
 
 /**
@@ -129,7 +129,10 @@ function eventsOf(change: ObjectChange, name: ObjectNamer): readonly ObjectEvent
 
 type EventContent = Omit<ObjectEvent, "id">;
 
-/** Uses the wording of `status` without the age, because an Event has its own timestamp. */
+/**
+ * An Event for new blockers. It uses the wording of `lockstep status` without the age, because an
+ * Event has its own timestamp.
+ */
 function heldEvents({ object, before }: ObjectChange, name: ObjectNamer): readonly EventContent[] {
   const known = new Set(before?.blockers.map(({ to, reason }) => `${to} ${reason}`));
   const fresh = object.blockers.filter(({ to, reason }) => !known.has(`${to} ${reason}`));
@@ -145,7 +148,7 @@ function stallEvents({ object, before }: ObjectChange): readonly EventContent[] 
   return [{ type: "Warning", reason, note: explainCause(cause) }];
 }
 
-/** Records when an object starts or stops being skipped. */
+/** An Event for an object that starts or stops being skipped. */
 function skipEvents({ object, before }: ObjectChange): readonly EventContent[] {
   const [current, known] = [object.skip, before?.skip].map((skip) => skip && explainSkip(skip));
   if (current === known) return [];
@@ -154,7 +157,10 @@ function skipEvents({ object, before }: ObjectChange): readonly EventContent[] {
   return object.phase === "Skipped" ? [] : [{ type: "Normal", reason: "Resumed", note }];
 }
 
-/** Names only paths and field managers. Values belong in the drift report. */
+/**
+ * An Event for reverted drift. It names only paths and field managers; values belong in the drift
+ * report.
+ */
 function driftEvents({ drift }: ObjectChange): readonly EventContent[] {
   const own = drift.filter((each) => each.action === "reverted");
   if (own.length === 0) return [];
@@ -164,7 +170,7 @@ function driftEvents({ drift }: ObjectChange): readonly EventContent[] {
   return [{ type: "Warning", reason: "DriftReverted", note }];
 }
 
-/** Recorded as an Event series, whose count shows how often the field was reverted. */
+/** An Event series for contested fields. Its count shows how often they were reverted. */
 function fightEvents({ fights }: ObjectChange): readonly EventContent[] {
   if (fights.length === 0) return [];
   const parts = fights.slice(0, PATHS_MAX).map(explainFight);
@@ -173,7 +179,7 @@ function fightEvents({ fights }: ObjectChange): readonly EventContent[] {
   return [{ type: "Warning", reason: "Contested", note, isSeries: true }];
 }
 
-/** Names the Secrets and ConfigMaps whose change restarts the pods. */
+/** An Event that names the Secrets and ConfigMaps whose change restarted the pods. */
 function restartEvents({ restarts }: ObjectChange): readonly EventContent[] {
   if (restarts.length === 0) return [];
   const sources = restarts.slice(0, PATHS_MAX).map(({ source }) => source);
@@ -181,7 +187,7 @@ function restartEvents({ restarts }: ObjectChange): readonly EventContent[] {
   return [{ type: "Normal", reason: "Restarted", note: `${sources.join(", ")}${more} changed` }];
 }
 
-/** Recorded once, when restarts are first slowed because a Secret or ConfigMap keeps changing. */
+/** An Event for when restarts are first slowed because a Secret or ConfigMap keeps changing. */
 function slowedRestartEvents({ object, before }: ObjectChange): readonly EventContent[] {
   const [current, known] = [object, before].map((each) =>
     each?.conditions.find(({ type }) => type === "RestartsSlowed"),
@@ -190,7 +196,7 @@ function slowedRestartEvents({ object, before }: ObjectChange): readonly EventCo
   return [{ type: "Warning", reason: "RestartsSlowed", note: current.message }];
 }
 
-/** Also logs each restart, so that it can be found by the name of the Secret or ConfigMap. */
+/** Logs each restart, so that it can be found by the name of the Secret or ConfigMap. */
 function logRestarts(setup: StackSetup, restarts: readonly RestartStatus[]): void {
   for (const restart of restarts) {
     const { consumers } = restart;

@@ -23,7 +23,10 @@ import type { OtherStacks } from "../stacks/other-stacks.ts";
 import type { PublisherContext } from "./context.ts";
 
 const CHECK_MS = 1_000;
-/** Reading other stacks may take requests. */
+/**
+ * The check interval when other stacks must be healthy too. It is longer because reading them may
+ * take requests.
+ */
 const CHECK_OTHERS_MS = 5_000;
 const BACKOFF: Backoff = { firstMs: 60_000 };
 /** If the health is unknown for this long, the healthy period starts again. */
@@ -65,13 +68,19 @@ export class Promoter {
     return this.#status;
   }
 
-  /** A commit is promoted once, so that a restart does not undo a rollback of the branch. */
+  /**
+   * Restores a finished promotion, so that a restart does not promote the commit again and undo a
+   * rollback of the branch.
+   */
   restore(stored: PromotionStatus | undefined): void {
     this.#healthy = undefined;
     this.#status = isDone(stored) && stored?.branch === this.#target?.branch ? stored : undefined;
   }
 
-  /** Called after each pass, so that a short unhealthy period between two checks is not missed. */
+  /**
+   * Restarts the healthy period if the pass found an obstacle, so that a short failure between two
+   * checks is not missed.
+   */
   notePass(): void {
     if (this.#healthy === undefined) return;
     if (findObstacle(this.#parts.currentStatus(), this.#healthy.commit) !== undefined) {
@@ -99,7 +108,10 @@ export class Promoter {
     }
   }
 
-  /** @returns `undefined` if there is nothing new to report. */
+  /**
+   * Checks the health, and promotes the commit if it is due. @returns `undefined` if there is
+   * nothing new to report.
+   */
   async #check(target: Target, commit: string): Promise<Outcome | undefined> {
     const { clock } = this.#parts.setup.ports;
     try {
@@ -162,12 +174,13 @@ export class Promoter {
     }
     if (isMerged) return { state: "promoted" };
     const forge = setup.ports.proposals?.forge;
-    // A pull request from the source branch would grow by commits that have not been tested.
+    // Propose from a separate branch: a pull request from the source branch would also get later,
+    // untested commits.
     if (forge === undefined || !(await git.fastForward(head, commit, mayPush))) return undefined;
     return { state: "proposed", url: await this.#propose(forge, { ...target, head }, commit) };
   }
 
-  /** @returns the pull request's URL. */
+  /** Opens or updates the promotion's pull request. @returns its URL. */
   async #propose(
     forge: ForgePort,
     { head, branch: base, afterMs }: Target & { readonly head: string },

@@ -105,7 +105,7 @@ export class ReportPublisher {
     while (this.#delivery !== undefined) await this.#delivery;
   }
 
-  /** At the end of a run, commits what would otherwise be due later. */
+  /** Commits the queued changes now instead of when they are due. Called at the end of a run. */
   async flush(): Promise<void> {
     await this.settle();
     this.stop();
@@ -162,7 +162,8 @@ export class ReportPublisher {
     this.#files = await this.#context.setup.ports.ledger.readFiles([json, markdown]);
     const written = parseJson(this.#files.get(json) ?? "");
     const stored = parseReport(written);
-    // The next report repeats these entries, and a pull request copies the files.
+    // Mask the stored entries again: the next report repeats them, and a pull request copies the
+    // files.
     const report = stored && {
       ...stored,
       entries: stored.entries.map((each) => this.#hide(redactEntry(each))),
@@ -207,7 +208,8 @@ export class ReportPublisher {
     const hadUnsent = this.#hasUnsent;
     this.#queue = decision.queue;
     const isNew = decision.kind === "commit" || (decision.kind === "wait" && decision.hasChanges);
-    // Until the branch is read, keep what was stored and what no later pass could find again.
+    // Until the branch is read, keep a stored queue, and past drift that no later pass could detect
+    // again.
     const isKnown = this.#branch !== undefined || this.#context.errors.has("reports");
     this.#hasUnsent = isKnown ? isNew : hadUnsent || hasPastDrift(decision.queue);
     // The next pass removes the queue from the state ConfigMap.
@@ -224,7 +226,8 @@ export class ReportPublisher {
       queue: this.#queue,
       nowMs: setup.ports.clock.now(),
       lastCommitAtMs: this.#lastCommitAtMs,
-      // A pass that lost the Lease reports at once, because the new leader cannot know what it reverted.
+      // After losing the Lease, commit at once: the new leader has no record of what this pass
+      // reverted.
       everyMs: this.#isFlushing || !elector.isLeader ? 0 : setup.config.reports.everyMs,
       status: setup.config.reports.values
         ? source.privateValues.hideInBlockers(status)
@@ -243,7 +246,7 @@ export class ReportPublisher {
     this.#timer.set(delayMs, () => {
       // A timer can fire slightly before the clock reaches its time.
       this.#retryAtMs = 0;
-      // Another leader takes the queue from the state ConfigMap.
+      // Only the leader commits. Another leader reads the queue from the state ConfigMap.
       if (this.#context.elector.isLeader) this.#start();
       else this.#schedule(BACKOFF.firstMs);
     });

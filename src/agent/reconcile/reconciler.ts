@@ -49,18 +49,18 @@ export interface PassOutcome {
    * Whether another pass is due at once, for example because a write succeeded or hit a conflict.
    */
   readonly requeues: boolean;
-  /** When time alone may change the plan. */
+  /** When to run the next pass if no event arrives first. */
   readonly requeueAtMs: number | undefined;
 }
 
 export interface PassOptions {
   /** Observe and plan, but write nothing. */
   readonly isPreview?: boolean;
-  /** No pass follows, so nothing is delayed to be combined with later changes. */
+  /** No further pass follows, so no write is delayed to batch it with later changes. */
   readonly isSinglePass?: boolean;
 }
 
-/** The simulation replaces these, to skip parsing and to check each plan. */
+/** Parts that the simulation replaces, to skip parsing and to check each plan. */
 interface Overrides {
   readonly checkOut?: typeof checkOut;
   readonly readManifests?: typeof readManifests;
@@ -72,7 +72,9 @@ type PassResult = Omit<PassOutcome, "status" | "startedAtMs" | "durationMs"> & {
   readonly waits?: StackWaits;
 };
 
-/** Reconciles one stack. It connects the parts, each of which owns its state, and runs passes over them. */
+/**
+ * Reconciles one stack. It wires up the parts, each of which owns its state, and runs the passes.
+ */
 export class Reconciler {
   readonly setup: StackSetup;
   readonly queue = new WorkQueue();
@@ -273,7 +275,10 @@ export class Reconciler {
     return true;
   }
 
-  /** Before the first pass, marks the stored status as old. @returns whether there is one. @throws {ClusterError} */
+  /**
+   * Marks the stored status as outdated before the first pass. @returns whether a status was
+   * stored. @throws {ClusterError}
+   */
   async withdrawStoredStatus(): Promise<boolean> {
     await this.restore();
     this.planning.history.mergeFights((await this.state.read()).content);
@@ -281,7 +286,10 @@ export class Reconciler {
     return this.status.notEnforcing !== undefined;
   }
 
-  /** Continues from what an earlier run or another leader stored, once per leadership term. @throws {ClusterError} */
+  /**
+   * Restores the state that an earlier run or another leader stored, once per leadership term.
+   * @throws {ClusterError}
+   */
   async restore(): Promise<void> {
     const { term } = this.elector;
     if (this.#restoredTerm === term) return;
@@ -411,13 +419,13 @@ export class Reconciler {
     ) {
       this.#registry.collectSecrets();
     }
-    // An earlier release may have stored values that are masked now.
+    // An earlier version of Lockstep may have stored values that are masked now.
     if (hasRestoredDrift) this.#status.maskDrift();
   }
 
   async #passWithoutRevision(isLeader: () => boolean): Promise<PassResult> {
     const { tip, problems } = this.source;
-    // No watch runs before the first plan, so only a read shows a suspension that was made since.
+    // No watch runs before the first plan, so read the state again to detect a new suspension.
     if (this.status.notEnforcing !== undefined && this.errors.has("source")) {
       this.state.invalidate();
       await this.state.read();
@@ -443,7 +451,7 @@ export class Reconciler {
     const retryAtMs = this.errors.list().length > 0 ? nowMs + RETRY_MS : this.source.retryAtMs;
     const future = [
       ...[Date.parse(this.state.suspension?.until ?? "")].filter((atMs) => atMs > nowMs),
-      // A retry that became due during the pass has not been made.
+      // A retry that became due during the pass has not been attempted yet.
       ...[...this.planning.history.retryTimesMs].filter((atMs) => atMs > (passStartMs ?? nowMs)),
     ];
     const first = [plannedMs, retryAtMs, this.#dependencies.retryAtMs, ...future].reduce<number>(

@@ -25,12 +25,12 @@ import type { PlannedPass, PlannerState } from "./planning/planner-state.ts";
 const STATUS_EVERY_MS = 1_000;
 
 /**
- * A kind whose list was slow stays in the inventory, which costs one watch. It is listed again
- * after this time.
+ * How long to wait before listing a kind again whose list was slow. Meanwhile it stays in the
+ * inventory, which costs one watch.
  */
 const SLOW_KIND_RETRY_MS = 600_000;
 
-/** The most contested paths that get their own gauge. */
+/** The maximum number of contested paths that get their own gauge. */
 const CONTESTED_MAX = 20;
 
 interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "queue"> {
@@ -63,12 +63,12 @@ export class Recorder {
     this.#timer = new Timer(parts.setup.ports.clock);
   }
 
-  /** @param pass `undefined` if no revision is active. */
+  /** Records one pass. @param pass `undefined` if no revision is active. */
   async record(pass: RecordedPass | undefined, isLeader: () => boolean): Promise<void> {
     const { cache, commitStatuses, pullRequests, reports, requests, setup, state } = this.#parts;
     const status = this.#parts.currentStatus();
     this.#count(pass?.drift ?? []);
-    // Even after losing the Lease, the report has to say what this pass reverted.
+    // Report what this pass reverted, even after losing the Lease.
     if (pass !== undefined) reports.publish([...pass.drift, ...pass.standing]);
     if (!isLeader()) return;
     this.#notify(pass);
@@ -157,7 +157,10 @@ export class Recorder {
     };
   }
 
-  /** The kinds and namespaces of Git and the orphans. A recorded kind stays while it may have members. */
+  /**
+   * Computes the inventory: the kinds and namespaces of Git and of the orphans, plus recorded kinds
+   * that may still have members.
+   */
   async #exactScope({ plan, index }: RecordedPass, before: ApplySetScope): Promise<ApplySetScope> {
     const { executor, setup } = this.#parts;
     const seen = unionScopes(

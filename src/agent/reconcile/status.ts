@@ -32,7 +32,10 @@ interface Parts {
   readonly pullRequests: Pick<PullRequestPublisher, "proposal">;
 }
 
-/** The status of a stack. It keeps its identity while nothing in it changes, so readers can skip their work. */
+/**
+ * Holds the status of a stack. The status object keeps its identity while nothing in it changes, so
+ * readers can skip their work.
+ */
 export class StatusTracker {
   readonly #parts: Parts;
   readonly #summarizer: Pick<StatusSummarizer, "summarize">;
@@ -53,7 +56,7 @@ export class StatusTracker {
     return this.#current;
   }
 
-  /** Continues from a stored status, so that each condition keeps its start time. */
+  /** Restores a stored status, so that each condition keeps its start time. */
   restore(status: StackStatus): void {
     const { rollout: _, ...stored } = status;
     const { setup, state } = this.#parts;
@@ -81,8 +84,8 @@ export class StatusTracker {
   }
 
   /**
-   * Records a pass that could not compare the cluster with Git at all, and when the state was last
-   * known.
+   * Records a pass that could not compare the cluster with Git at all. The status shows when they
+   * were last compared.
    */
   markNotEnforcing(details: Partial<StackStatus> = {}): void {
     const notEnforcing = { lastSeenAt: this.#lastSeenAt };

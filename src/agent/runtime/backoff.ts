@@ -3,7 +3,7 @@ import { ForgeError } from "../../core/model/base/errors.ts";
 /** A delay that doubles with each failure in a row. */
 export interface Backoff {
   readonly firstMs: number;
-  /** Without it, the delay stays at `firstMs`. */
+  /** The longest delay. The default is `firstMs`, which gives a constant delay. */
   readonly maxMs?: number;
 }
 

@@ -67,7 +67,7 @@ export async function warnOnApiError<Result>(
   }
 }
 
-/** The most attempts at one write while other clients keep updating the object. */
+/** The maximum number of attempts at one write while other clients keep updating the object. */
 export const CONFLICTS_MAX = 5;
 
 /** Repeats a read and its guarded write after a conflict. @throws {ClusterError} */
@@ -83,8 +83,8 @@ export async function retryConflicts<Result>(attempt: () => Promise<Result>): Pr
 }
 
 /**
- * Returns the object that a read found. An unreadable object is an error, never an absent one.
- * @throws {ClusterError}
+ * Returns the object that a read found, or `undefined` if it is absent. @throws {ClusterError} if
+ * it is unreadable.
  */
 export function liveOrThrow(observed: Observation, prefix = ""): JsonObject | undefined {
   if (observed.kind === "unreadable") throw new ClusterError("forbidden", prefix + observed.reason);

@@ -47,7 +47,7 @@ export function selectionKey(selection: Selection): string {
   return [apiVersion, kind, namespace, labelSelector, name].join("\n");
 }
 
-/** For example `Deployment.apps`. */
+/** The kind key, such as `Deployment.apps`. */
 export function kindKeyOf({ apiVersion, kind }: KindAtVersion): string {
   return kindKey({ group: groupOf(apiVersion), kind });
 }
@@ -74,8 +74,9 @@ export function isNewer(object: JsonObject, other: JsonObject): boolean {
 }
 
 /**
- * Resource versions of one API server compare as decimal numbers of any length.
- * @see https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/5504-comparable-resource-version
+ * Compares resource versions of one API server as decimal numbers of any length.
+ * @see
+ * https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/5504-comparable-resource-version
  */
 function compareVersions(a: string, b: string): number {
   return a.length - b.length || compareText(a, b);

@@ -32,11 +32,11 @@ import { ScopedCluster } from "./access/scoped-cluster.ts";
 
 export interface StackPorts {
   /**
-   * Uses the stack's identity and limits. Every request for an object that Git can name goes
-   * through it.
+   * The cluster with the stack's identity and limits. Every request for an object that Git can name
+   * must use it.
    */
   readonly cluster: ScopedCluster;
-  /** Uses the agent's identity, and only for the agent's own state. */
+  /** The cluster with the agent's identity. It is used only for the agent's own state. */
   readonly ownCluster: ClusterPort;
   readonly source: SourcePort;
   readonly ledger: ReportBranchPort;
@@ -86,8 +86,8 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   readonly proposalRules: ProposalRules;
   readonly renderers: readonly Renderer[];
   /**
-   * Whether the sources show an unmerged pull request, which gets placeholders for variables from
-   * Secrets.
+   * Whether the sources show an unmerged pull request. Variables from Secrets are then replaced by
+   * placeholders.
    */
   readonly isUnmerged?: boolean;
 }
@@ -98,7 +98,10 @@ interface SetupOptions {
   readonly version: string;
   /** SHA-256 of a text in base64url without padding. */
   readonly sha256: (text: string) => string;
-  /** Shared by the stacks of a process, each of which needs the ids of all the others. */
+  /**
+   * A cache of stack ids. The stacks of a process share it, because each needs the ids of all the
+   * others.
+   */
   readonly memos: Memos;
   /** Opens the repository of another stack of the configuration. @throws {SourceError} */
   readonly openOtherSource: (sibling: StackConfig) => SourcePort;

@@ -10,7 +10,9 @@ const SLOW_MS = 3_000;
 
 export const SLOW_REASON = "a slow request for it has not been answered yet";
 
-/** With this many requests in the background the server as a whole is slow, and the pass waits for it. */
+/**
+ * The maximum number of background requests. Beyond it the whole server is slow, so the pass waits.
+ */
 const BACKGROUND_MAX = 64;
 
 interface Request<Result> {
@@ -37,12 +39,15 @@ export class SlowRequests {
     this.#watchdog = watchdog;
   }
 
-  /** Only a loop can use a late result. A single pass waits for every request. */
+  /**
+   * Whether slow requests move to the background. Only a loop can use a late result, so a single
+   * pass waits for every request.
+   */
   get isEnabled(): boolean {
     return this.#isEnabled;
   }
 
-  /** Whether the loop has run and stopped. */
+  /** Whether the stack's loop has run and stopped. */
   get hasEnded(): boolean {
     return this.#hasEnded && !this.#isEnabled;
   }
@@ -55,7 +60,10 @@ export class SlowRequests {
     this.#isEnabled = true;
   }
 
-  /** Waits for the background requests, each of which ends at its own time-out. */
+  /**
+   * Stops moving requests to the background, and waits for those that are running. Each has its own
+   * time-out.
+   */
   async disable(): Promise<void> {
     this.#isEnabled = false;
     this.#hasEnded = true;
@@ -67,7 +75,7 @@ export class SlowRequests {
     if (this.#internalErrors.length > 0) throw this.#internalErrors.shift();
   }
 
-  /** @returns `undefined` if the request went to the background. */
+  /** Sends a request. @returns `undefined` if it moved to the background. */
   async run<Result>(request: Request<Result>): Promise<Result | undefined> {
     if (!this.#isEnabled) return request.send();
     const { clock } = this.#setup.ports;

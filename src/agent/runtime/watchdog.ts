@@ -1,6 +1,9 @@
 import type { ClockPort } from "../../ports/clock-port.ts";
 
-/** Well above the time-out of any single request, fetch or render. */
+/**
+ * How long a loop may go without progress. It is well above the time-out of any single request,
+ * fetch or render.
+ */
 const STUCK_MS = 15 * 60_000;
 
 type Loop = "reconcile" | "source" | "lease";

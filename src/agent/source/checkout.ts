@@ -22,15 +22,20 @@ import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { type Content, type ContentOptions, readContent } from "./render/content.ts";
 import type { BuildOptions } from "./render/desired-state.ts";
 
-/** The most validation errors that are reported for one revision. */
+/** The maximum number of validation errors reported for one revision. */
 const ERRORS_MAX = 200;
 
 export interface CheckOutOptions extends ContentOptions, BuildOptions {
-  /** Absent for earlier commits, which may predate the policy. */
+  /**
+   * The policy to check the manifests against. Absent for earlier commits, which may predate it.
+   */
   readonly policy?: AccessPolicy | undefined;
   /** The stack's variables, or the errors from reading them. */
   readonly variables?: Parsed<Variables | undefined>;
-  /** Absent when the result will not be applied. */
+  /**
+   * Provides the digest functions for rendered manifests. Absent when the result will not be
+   * applied.
+   */
   readonly digests?: (needsKey: boolean) => Promise<Digests>;
   /** Receives the secret values that went into the manifests. */
   readonly onSecrets?: (secrets: readonly string[]) => void;
@@ -60,9 +65,8 @@ type GroupKind = Pick<ObjectId, "group" | "kind">;
 /**
  * Reads the desired state at one commit: its files, manifests and dependency graph. Blobs that were
  * parsed before are not read again.
- *
- * @returns all validation errors if there are any, and then nothing of the revision may be applied.
- * Dependency errors are included, but on their own they affect only single objects.
+ * @returns the desired state, or all validation errors, in which case nothing may be applied.
+ * Dependency errors alone do not fail the checkout; they affect only their objects.
  * @throws {SourceError} if the commit cannot be read.
  */
 export async function checkOut(commit: string, options: CheckOutOptions): Promise<CheckOut> {

@@ -16,12 +16,11 @@ interface Reader {
 }
 
 /**
- * The manifests that were applied at a commit. The result is `lost` if Git no longer has the
- * commit, and `unreachable` during an outage. The commit is rendered with the current inputs, then
- * with earlier ones, until each object has the wanted digest.
- *
+ * Reads the manifests that were applied at a commit. The commit is rendered with the current
+ * inputs, then with earlier ones, until each object has the wanted digest.
  * @param commit Untrusted, because it comes from an annotation.
- * @param wanted By object; `undefined` accepts any digest.
+ * @param wantedDigests By object; `undefined` accepts any digest.
+ * @returns `lost` if Git no longer has the commit, and `unreachable` during an outage.
  */
 export async function readEarlier(
   commit: string,
@@ -55,7 +54,8 @@ export async function readEarlier(
     return found;
   } catch (error) {
     if (!(error instanceof SourceError)) throw error;
-    // A registry that only the earlier commit uses may be gone for good, and must not block the move away from it.
+    // A failed render counts as `lost`. A registry that only the earlier commit uses may be gone
+    // for good, and must not block the commit that replaces it.
     const result = error.retry === "after-wait" && !isInGit ? "unreachable" : "lost";
     const cause = isInGit
       ? `cannot render the previously applied commit ${shortCommit(commit)}: ${error.message}`

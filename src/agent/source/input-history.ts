@@ -21,7 +21,7 @@ export interface Inputs {
 
 const ENTRIES_MAX = 10;
 
-/** The history is stored in a Secret, which holds at most 1 MiB. */
+/** The maximum size of the history. It is stored in a Secret, which holds at most 1 MiB. */
 const BYTES_MAX = 900_000;
 
 const LABEL = "lockstep.dev/inputs-of";
@@ -43,7 +43,7 @@ const storedHistory = z.array(
   }),
 );
 
-/** The Secret beside a stack's state ConfigMap. */
+/** The id of the Secret that stores a stack's input history. */
 export function inputsSecretId(state: ObjectId): ObjectId {
   return { ...state, kind: "Secret", name: `${state.name}-inputs` };
 }
@@ -58,7 +58,7 @@ export type InputsSetup = Pick<StackSetup, "config" | "stateId" | "earlierStateI
 export class InputHistory {
   readonly #setup: InputsSetup;
   #entries: readonly Inputs[] = [];
-  /** In base64. A new key is stored before the first write. */
+  /** The digest key in base64. A new key is stored before the first object is written. */
   #key: string | undefined;
   #secret: JsonObject | undefined;
   #unusable: ClusterError | undefined;
@@ -96,7 +96,7 @@ export class InputHistory {
     return this.#entries;
   }
 
-  /** A digest under the stack's key. */
+  /** Returns a digest function that uses the stack's key. */
   async keyedDigest(): Promise<Digest> {
     await this.read();
     if (this.#unusable !== undefined) throw this.#unusable;
@@ -111,7 +111,10 @@ export class InputHistory {
     return (text) => keys.digest({ data: { text } });
   }
 
-  /** Makes these inputs the newest entry, unless they already are. Follows a `read`, whose version guards the write. */
+  /**
+   * Makes these inputs the newest entry, unless they already are. Call `read` first: the
+   * resourceVersion that it saw guards the write.
+   */
   async add(inputs: Inputs): Promise<void> {
     const text = JSON.stringify(storedHistory.element.parse(inputs));
     const older = this.#entries.filter((each) => JSON.stringify(each) !== text);

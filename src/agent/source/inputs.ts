@@ -11,7 +11,7 @@ import type { CheckOutOptions } from "./checkout.ts";
 import { InputHistory, type Inputs, type InputsSetup } from "./input-history.ts";
 import { VariableSources } from "./variable-sources.ts";
 
-/** The most secret values that stay masked. The oldest are forgotten first. */
+/** The maximum number of secret values that stay masked. The oldest are forgotten first. */
 const SECRETS_MAX = 20_000;
 
 /** The inputs of one checkout. */
@@ -34,10 +34,10 @@ export class StackInputs {
   readonly #setup: InputsSetup;
   readonly #sources: VariableSources;
   readonly #history: InputHistory;
-  /** Replaced whenever an input changes. */
+  /** The current inputs. The object is replaced whenever an input changes. */
   #current: InputOptions;
   #active: Active | undefined;
-  /** `undefined` until a renderer needs them. */
+  /** The cluster's version and APIs. `undefined` until a renderer needs them. */
   #capabilities: Capabilities | undefined;
   #tip = "";
   #keyCheck: string | undefined;
@@ -75,12 +75,16 @@ export class StackInputs {
     return this.#secretValues;
   }
 
-  /** The decrypted values and variables from Secrets. Replaced when one is added. */
+  /**
+   * The decrypted values and the variables from Secrets. The set is replaced when a value is added.
+   */
   get secretTexts(): ReadonlySet<string> {
     return this.#secrets;
   }
 
-  /** @returns whether an input changed. */
+  /**
+   * Reads the variables and the cluster's capabilities again. @returns whether an input changed.
+   */
   async refresh(tip: string): Promise<boolean> {
     const variables = await this.#sources.read();
     const before = this.#capabilities;
@@ -101,7 +105,7 @@ export class StackInputs {
     return (await this.#history.read()).map((inputs) => this.#optionsOf(inputs));
   }
 
-  /** The inputs of the last good revision, for as long as the tip cannot be rendered. */
+  /** The inputs of the last good revision, for use while the tip cannot be rendered. */
   async lastGood(): Promise<InputOptions> {
     if (this.#active !== undefined) return this.#active.options;
     const { substitute, helm } = this.#setup.config;
@@ -118,7 +122,7 @@ export class StackInputs {
     this.#active = { options, isUsed: digests.length > 0, keyCheck, recorded: "nothing" };
   }
 
-  /** Another process may have applied other inputs meanwhile. */
+  /** Forgets the active inputs, because another process may have applied different ones. */
   deactivate(): void {
     this.#active = undefined;
   }
@@ -196,7 +200,10 @@ export class StackInputs {
     };
   }
 
-  /** An API group whose server is down keeps its kinds: without them a chart would drop objects, and they would be pruned. */
+  /**
+   * Reads the cluster's version and APIs. An API group whose server is down keeps its last known
+   * kinds; otherwise a chart would drop objects, and they would be pruned.
+   */
   async #readCapabilities(isFresh: boolean): Promise<Capabilities> {
     const {
       kubeVersion,

@@ -36,7 +36,7 @@ interface Parts {
 }
 
 export interface ActiveRevision extends CheckedOut {
-  /** The commit message confirms deletes above the prune limit. */
+  /** Whether the commit message confirms deletes above the prune limit. */
   readonly confirmsPrune: boolean;
 }
 
@@ -67,19 +67,19 @@ export class SourceTracker {
   #rejected: RejectedTip | undefined;
   /** The tip whose checkout caused the current source error, such as a registry outage. */
   #unreadableTip: string | undefined;
-  /** The last revision that was compared with the one that the cluster records. */
+  /** The last revision that `checkHistory` accepted. */
   #lastComparedRevision = "";
   /**
-   * Whether a tip has passed that comparison since this replica became the leader. Until then, the
+   * Whether a tip has passed `checkHistory` since this replica became the leader. Until then, the
    * repository may lag behind the cluster.
    */
   #hasCaughtUp = false;
-  /** Why the comparison failed. */
+  /** The last failure of `checkHistory`. */
   #historyHold:
     | { readonly before: string; readonly commit: string; readonly error: SourceError }
     | undefined;
   #activating = Promise.resolve();
-  /** Counts resets, so that a result from before one is dropped. */
+  /** Counts resets, so that a result from before a reset can be dropped. */
   #epoch = 0;
 
   constructor(setup: StackSetup, parts: Parts) {
@@ -88,7 +88,7 @@ export class SourceTracker {
     this.inputs = new StackInputs(setup, () => parts.queue.requestPass(), parts.secrets);
   }
 
-  /** Empty until the first successful fetch. */
+  /** The newest fetched commit. Empty until the first successful fetch. */
   get tip(): string {
     return this.#tip;
   }
@@ -101,7 +101,7 @@ export class SourceTracker {
     return this.#active?.desired;
   }
 
-  /** The private values of the active revision. */
+  /** The values in the active revision that must not be published. */
   get privateValues(): PrivateValues {
     const { secrets, applied } = this.inputs;
     return this.#collectPrivateValues(this.desired?.manifests ?? [], secrets, applied);
@@ -175,8 +175,8 @@ export class SourceTracker {
   }
 
   /**
-   * Activates the tip if it is valid. Without an active revision, it falls back to the one that the cluster records. Calls are
-   * serialized, because other stacks make them too.
+   * Activates the tip if it is valid. Without an active revision, it falls back to the one that the
+   * cluster records. Calls are serialized, because other stacks call it too.
    */
   async activate(): Promise<void> {
     this.#activating = this.#activating.catch(() => undefined).then(async () => this.#activate());
@@ -206,7 +206,10 @@ export class SourceTracker {
     return true;
   }
 
-  /** The manifests that were applied at a commit. `wanted` maps each object to its digest, if it has one. */
+  /**
+   * The manifests that were applied at a commit. `wantedDigests` maps each object to its digest, if
+   * it has one.
+   */
   async readEarlier(
     commit: string,
     wanted: ReadonlyMap<ObjectKey, string | undefined>,
@@ -218,7 +221,10 @@ export class SourceTracker {
     });
   }
 
-  /** @returns why the commit must not be applied. */
+  /**
+   * Compares a commit with the recorded revision. @returns an error if the commit must not be
+   * applied.
+   */
   async #compare(before: string, commit: string): Promise<SourceError | undefined> {
     if (before === "" || before === commit) return undefined;
     const hold = this.#historyHold;
@@ -241,7 +247,10 @@ export class SourceTracker {
     }
   }
 
-  /** @throws {SourceError} if the commit `before` cannot be read. */
+  /**
+   * Warns if history was rewritten, or returns an error if a mirror may be lagging. @throws
+   * {SourceError} if the recorded revision cannot be read.
+   */
   async #checkRewrite(before: string, commit: string): Promise<SourceError | undefined> {
     const { config, ports } = this.#setup;
     // Tags and pinned commits need not descend from one another.
@@ -291,7 +300,10 @@ export class SourceTracker {
     if (!isTried && epoch === this.#epoch) await this.#tryActivate(revision, lastGood);
   }
 
-  /** Validation errors are reported for the tip only. */
+  /**
+   * Checks out a commit, and activates it if it is valid. Validation errors are reported for the
+   * tip only.
+   */
   async #tryActivate(commit: string, inputs: InputOptions): Promise<void> {
     const { config, ports } = this.#setup;
     const isTip = commit === this.#tip && inputs === this.inputs.current;
@@ -323,7 +335,10 @@ export class SourceTracker {
     return { ...options, ...inputs };
   }
 
-  /** The checkout had to guess whether an unknown kind is namespaced, so it is repeated once the kind is served. */
+  /**
+   * Whether a kind that was unknown at checkout is served now. The checkout had to guess its scope,
+   * and must then be repeated.
+   */
   async #isUnknownKindServed(): Promise<boolean> {
     const kinds = this.#active?.unknownKinds ?? [];
     const served = await Promise.all(
@@ -349,7 +364,10 @@ const REWRITES = {
 
 type Rewrite = keyof typeof REWRITES;
 
-/** `undefined` if nothing suggests a rewrite. @throws {SourceError} */
+/**
+ * Classifies how history was rewritten. Returns `undefined` if nothing suggests a rewrite. @throws
+ * {SourceError}
+ */
 async function findRewrite(
   source: SourcePort,
   before: string,
@@ -362,7 +380,7 @@ async function findRewrite(
   if (relation === "ancestor") return undefined;
   if (relation === "descendant") return "reset";
   try {
-    // Dates decide only where the history cannot: it has diverged, or the clone is too shallow.
+    // Fall back to commit dates, because the history has diverged or the clone is too shallow.
     const { committedAtMs: beforeMs = -Infinity } = await source.readCommit(before);
     const { committedAtMs: tipMs = Infinity } = await source.readCommit(tip);
     if (tipMs <= beforeMs) return "older";

@@ -28,7 +28,7 @@ export class VariableSources {
   #watches: readonly ResourceWatch[] | undefined;
   #known: { readonly versions: string; readonly variables: Parsed<Variables> } | undefined;
 
-  /** Without `onChange` nothing is watched, and every call reads. */
+  /** @param onChange If omitted, nothing is watched, and every `read` sends requests. */
   constructor(config: Settings, cluster: ClusterPort, onChange?: () => void) {
     this.#config = config;
     this.#cluster = cluster;
@@ -40,7 +40,7 @@ export class VariableSources {
     }));
   }
 
-  /** `undefined` when substitution is off. @throws {ClusterError} */
+  /** Returns the variables, or `undefined` when substitution is off. @throws {ClusterError} */
   async read(): Promise<Parsed<Variables | undefined>> {
     if (this.#config.substitute === undefined) return { ok: true, value: undefined };
     const onChange = this.#onChange;
@@ -99,7 +99,10 @@ function dataOf(object: JsonObject, isSecret: boolean): readonly (readonly [stri
     ]);
 }
 
-/** Flux removes them too, so a value that was read from a file has no trailing newline. */
+/**
+ * Removes line breaks from the values, as Flux does, so that a value from a file has no trailing
+ * newline.
+ */
 function withoutLineBreaks(
   values: Variables["values"],
 ): Pick<Variables, "values" | "multilineNames"> {

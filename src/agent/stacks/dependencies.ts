@@ -47,8 +47,8 @@ export class StackDependencies {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    // Indirect dependencies count too, because a stack in between is rolled out at once if a commit
-    // does not change it.
+    // Include indirect dependencies: a direct one that a commit does not change counts as rolled
+    // out at once.
     this.#stacks = withDependencies([parts.setup.config], parts.setup.stacks).slice(1);
   }
 
@@ -74,7 +74,7 @@ export class StackDependencies {
       : undefined;
   }
 
-  /** Starts a pass with the last result, if it is still valid. */
+  /** Starts a pass. Returns the last result if it is still valid, and otherwise `unread`. */
   begin({ revision }: DesiredState): readonly StackWait[] | "unread" {
     if (this.#stacks.length === 0) return this.#waits;
     this.#passAtMs = this.#parts.setup.ports.clock.now();

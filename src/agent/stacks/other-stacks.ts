@@ -45,7 +45,7 @@ export class OtherStacks {
   readonly #checkouts = new Map<string, StackCheckout>();
   /** For `dependsOn`, which is checked every few seconds and so reuses a recent tip. */
   readonly #tips = new Map<string, KnownTip>();
-  /** Whether the stacks that do not run here were read for their secrets since this stack's last commit. */
+  /** Whether the other stacks' secrets have been read since this stack's last commit. */
   #hasReadSecrets = false;
 
   constructor(setup: StackSetup, registry: StackRegistry, planAlone: PlanAlone) {
@@ -54,19 +54,22 @@ export class OtherStacks {
     this.#planAlone = planAlone;
   }
 
-  /** What is known without a request. */
+  /** Describes the other stacks from cached data. It sends no request. */
   describe(orphans: ReadonlySet<ObjectKey>): readonly OtherStack[] {
     return this.#setup.otherStacks.map((other) => this.#describe(other, orphans));
   }
 
-  /** Fetches their repositories: one commit may move an object to a stack that has not seen that commit yet. */
+  /**
+   * Fetches and checks out the other stacks. One commit may move an object to a stack that has not
+   * seen that commit yet.
+   */
   async refresh(): Promise<void> {
     await Promise.all(this.#setup.otherStacks.map(async (each) => this.#refresh(each)));
   }
 
   /**
-   * Makes the secrets of all stacks known, before a live value is shown. A stack that is still starting, or does not run in
-   * this process, is read once for each commit of this one.
+   * Collects the secret values of all stacks, so that they are masked in live values. A stack that
+   * is still starting, or does not run in this process, is read once per commit of this stack.
    */
   async readSecrets(): Promise<void> {
     if (!this.#hasReadSecrets && this.#setup.isUnmerged !== true) {
@@ -79,13 +82,19 @@ export class OtherStacks {
     this.#registry.collectSecrets();
   }
 
-  /** After a new commit of this stack, the others may have one too. */
+  /**
+   * Discards the cached checkouts. Called after a new commit of this stack, which may have changed
+   * the others too.
+   */
   invalidate(): void {
     this.#hasReadSecrets = false;
     for (const checkout of this.#checkouts.values()) checkout.invalidate();
   }
 
-  /** The status of the stack's leader. Without one the stored status may be stale, so the stack is planned. @throws {AgentError} */
+  /**
+   * Returns the status that the stack's leader reports. Without a leader the stored status may be
+   * stale, so the stack is planned instead. @throws {AgentError}
+   */
   async readStatus(stack: StackConfig): Promise<Pick<Dependency, "status" | "hasAgent">> {
     const local = this.#registry.get(stack.name);
     if (local !== undefined && local.elector.otherHolder === undefined) {
@@ -108,9 +117,9 @@ export class OtherStacks {
   }
 
   /**
-   * Reads a stack's tip from Git, because one commit may change both stacks before the other's leader has fetched it.
-   *
-   * @param key The tip is read again when this changes.
+   * Reads a stack's tip from Git, because one commit may change both stacks before the other's
+   * leader has fetched it.
+   * @param cacheKey The tip is read again when this changes.
    */
   async findTip(stack: StackConfig, key: string): Promise<string> {
     const nowMs = this.#setup.ports.clock.now();
@@ -123,7 +132,7 @@ export class OtherStacks {
     return tip;
   }
 
-  /** A text that changes when one of these stacks starts or ends a rollout in this process. */
+  /** A key that changes when one of these stacks starts or finishes a rollout in this process. */
   localProgress(stacks: readonly StackConfig[]): string {
     return stacks
       .map(({ name }) => this.#registry.get(name)?.status)
@@ -151,7 +160,8 @@ export class OtherStacks {
       checkout !== undefined &&
       (local === undefined || isAtTip(local)) &&
       !hasGuessedKeys(checkout, orphans);
-    // Of a hidden stack only the keys are used, so that an object which moves there is not pruned.
+    // For a stack that this one may not see, use only the object keys, so that an object which
+    // moves there is not pruned.
     const isVisible = maySee(this.#setup.config, stack);
     const { rollouts, referring, waiting } =
       local === undefined || !isVisible ? NOT_OBSERVED : this.#describeLive(name, local);
@@ -170,10 +180,11 @@ export class OtherStacks {
 
   #describeLive(name: string, { cache, elector, state }: RegisteredStack): LiveState {
     return {
-      // A stack that another process leads is not waited for.
+      // Only a stack that this process leads is waited for until its first observation.
       rollouts: cache.rollouts ?? (elector.isLeader ? undefined : NONE),
       referring: cache.referring,
-      // A suspended stack prunes nothing. Otherwise its leader, in any process, comes to the same plan.
+      // A suspended stack prunes nothing. Otherwise our plan of it matches its leader's, even in
+      // another process.
       waiting: state.allowsWrites ? (this.#registry.waitsOf(name)?.orphans ?? NONE) : NONE,
     };
   }
@@ -203,7 +214,10 @@ function isAtTip({ source, errors }: RegisteredStack): boolean {
   return source.active?.desired.revision === source.tip && !errors.has("source");
 }
 
-/** The keys of a kind that was not served at checkout may have a namespace that they should not have. */
+/**
+ * Whether an orphan has a kind that was not served at checkout. The checkout's keys for that kind
+ * may have the wrong namespace.
+ */
 function hasGuessedKeys({ unknownKinds }: CheckedOut, orphans: ReadonlySet<ObjectKey>): boolean {
   return unknownKinds.some((kind) =>
     [...orphans].some((key) => scopeOfKey(key).kind === kindKey(kind)),

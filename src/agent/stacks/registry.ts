@@ -34,7 +34,7 @@ export interface RegisteredStack {
 /** What a stack's last pass waited for. */
 export interface StackWaits {
   readonly stacks: ReadonlySet<string>;
-  /** For each orphan, the objects that alone blocked its deletion. */
+  /** For each orphan, the objects that were the only blockers of its deletion. */
   readonly orphans: OtherStack["waiting"];
 }
 
@@ -68,7 +68,7 @@ export class StackRegistry {
     for (const map of [this.#stacks, this.#waits, this.#notified]) map.delete(name);
   }
 
-  /** Adds the secret values that the stacks hold now to the known ones. It sends no request. */
+  /** Collects the secret values that the stacks hold in memory. It sends no request. */
   collectSecrets(): void {
     for (const [name, { source, cache }] of this.#stacks) {
       this.secrets.collect(name, {
@@ -79,19 +79,25 @@ export class StackRegistry {
     }
   }
 
-  /** Lets the dependents of a stack share a plan of it that is under way. */
+  /**
+   * Runs `plan`, unless a plan of that stack is already running, in which case its result is
+   * shared.
+   */
   async sharePlan(name: string, plan: () => Promise<StackStatus>): Promise<StackStatus> {
     const running = this.#plans.get(name) ?? plan().finally(() => this.#plans.delete(name));
     this.#plans.set(name, running);
     return running;
   }
 
-  /** `undefined` until the stack's first pass has ended. */
+  /** What the stack's last pass waited for. `undefined` until its first pass has ended. */
   waitsOf(name: string): StackWaits | undefined {
     return this.#waits.get(name);
   }
 
-  /** Only progress requeues the waiting stacks. Otherwise two that wait for each other would never stop. */
+  /**
+   * Records what a pass waited for, and requeues the stacks that wait for this one. They are
+   * requeued only on progress, or two stacks that wait for each other would loop forever.
+   */
   notePass(name: string, waits: StackWaits | undefined): void {
     const own = waits ?? this.#waits.get(name) ?? { stacks: new Set(), orphans: new Map() };
     this.#waits.set(name, own);

@@ -28,7 +28,7 @@ export class StackCheckout {
     this.#renderers = setup.openRenderers(stack);
   }
 
-  /** The tip, if the last refresh could read it and found it valid. */
+  /** The checkout of the tip, if the last refresh could read it and found it valid. */
   get checkout(): CheckedOut | undefined {
     return this.#checkout;
   }
@@ -90,7 +90,7 @@ export class StackCheckout {
   }
 }
 
-/** Only the first error: the stack's own leader reports them all. */
+/** Describes only the first error, because the stack's own leader reports them all. */
 function describeProblems(tip: string, [first, ...more]: readonly Problem[]): string {
   const rest = more.length === 0 ? "" : `; and ${countText(more.length, "more error")}`;
   return `commit ${shortCommit(tip)} is invalid: ${first?.where}: ${first?.what}${rest}`;

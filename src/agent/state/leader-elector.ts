@@ -6,14 +6,14 @@ import { warnOnApiError } from "../runtime/errors.ts";
 import { pause } from "../runtime/timers.ts";
 
 /**
- * The renewal interval. It is half of the time for which a renewal allows writes, so that one
- * failed renewal does not stop them.
+ * The renewal interval. It is half the time for which a renewal allows writes, so that one failed
+ * renewal does not stop them.
  */
 const RENEW_MS = 4_000;
 
 /**
- * A standby measures the expiry from when it sees a renewal, so it polls at this interval while a
- * renewal is due.
+ * How often a standby polls while the leader's renewal is due. It measures the expiry from when it
+ * sees the renewal.
  */
 const POLL_MS = 1_000;
 /** The delay after a failed renewal, while the Lease is still valid. */
@@ -28,7 +28,10 @@ interface ElectorOptions {
   readonly stack: string;
   readonly clock: ClockPort;
   readonly log: LogPort;
-  /** `resumed`: an overdue renewal succeeded, and no other process held the Lease in between. */
+  /**
+   * Called when leadership changes. `resumed` means that an overdue renewal succeeded, and no other
+   * process held the Lease in between.
+   */
   readonly onChange: (change: "acquired" | "lost" | "resumed") => void;
   /**
    * Called when the cluster may have been rebuilt or restored from a backup, which watches do not
@@ -57,7 +60,10 @@ export class LeaderElector {
     return this.#options.clock.now() < (this.#leadsUntilMs ?? 0);
   }
 
-  /** Changes whenever leadership does. A plan from an earlier term must not be executed. */
+  /**
+   * A counter that increases whenever leadership changes. A plan from an earlier term must not be
+   * executed.
+   */
   get term(): number {
     return this.#term;
   }
@@ -135,7 +141,10 @@ export class LeaderElector {
     }
   }
 
-  /** Stops leading at once, and releases the Lease once `drain` has waited for the writes under way. @throws {ClusterError} */
+  /**
+   * Stops leading at once, waits with `drain` for the running writes, then releases the Lease.
+   * @throws {ClusterError}
+   */
   async handOver(lease: LeasePort, drain: () => Promise<void>): Promise<void> {
     const { log, stack } = this.#options;
     log.info("handing the stack over to another replica", { stack });

@@ -45,15 +45,18 @@ export class StateStore {
   readonly ref: ObjectRef;
   readonly #setup: StackSetup;
   #current: StateConfigMap | undefined;
-  /** Counts invalidations, so that a response from before one is not cached. */
+  /** Counts invalidations, so that a response from before an invalidation is not cached. */
   #epoch = 0;
-  /** The stack was renamed, and state or members may remain under an earlier name. */
+  /** Whether the stack was renamed, and state or members may remain under an earlier name. */
   #hasEarlierNames: boolean;
   /** Whether the ConfigMap was there when it was last seen. */
   #exists = false;
   readonly #onVanished: () => void;
 
-  /** @param onVanished Called when a read finds the ConfigMap gone although no watch reported that, as after a restore. */
+  /**
+   * @param onVanished Called when a read finds the ConfigMap missing although no watch reported its
+   * deletion, as after a cluster restore.
+   */
   constructor(setup: StackSetup, onVanished: () => void) {
     this.#setup = setup;
     this.#onVanished = onVanished;
@@ -61,7 +64,7 @@ export class StateStore {
     this.#hasEarlierNames = setup.earlierStateIds.length > 0;
   }
 
-  /** `undefined` until it is read. */
+  /** The cached ConfigMap. `undefined` until it is read. */
   get current(): StateConfigMap | undefined {
     return this.#current;
   }
@@ -77,7 +80,7 @@ export class StateStore {
     return activeSuspension(this.#current?.content, this.#setup.ports.clock.now());
   }
 
-  /** False until the ConfigMap is read, because it may hold a suspension. */
+  /** Whether the stack is known not to be suspended. False until the ConfigMap is read. */
   get allowsWrites(): boolean {
     return this.#current !== undefined && this.suspension === undefined;
   }
@@ -126,9 +129,10 @@ export class StateStore {
   }
 
   /**
-   * Records what must survive a crash during a plan's steps: the inventory, so that nothing escapes pruning; hook outcomes, whose
-   * tasks may be deleted; and the revision, so that no later leader starts from an older one.
-   *
+   * Before a plan's steps, stores what must survive a crash:
+   * - the inventory, so that no object escapes pruning;
+   * - hook outcomes, because their objects may be deleted;
+   * - the revision, so that no later leader starts from an older one.
    * @returns false if a write was needed but not allowed.
    */
   async writeAhead(
@@ -161,8 +165,8 @@ export class StateStore {
   }
 
   /**
-   * Applies an update from the watch, such as a suspension. A watch may lag, so it never replaces
-   * the first read.
+   * Applies an update from the watch, such as a suspension. It is ignored before the first read,
+   * because a watch may lag.
    */
   onWatchUpdate(live: JsonObject): void {
     const known = this.#current;
@@ -171,7 +175,10 @@ export class StateStore {
     else this.#current = { live, content: readStoredState(live) };
   }
 
-  /** The watch does not show the ConfigMap. If it was deleted, the next write recreates it with the known content. */
+  /**
+   * Handles a watch that does not show the ConfigMap. If it was deleted, the next write recreates
+   * it from the cached content.
+   */
   onWatchAbsence(watch: WatchState): void {
     const known = this.#current;
     if (known?.live !== undefined && hasCaughtUp(watch, known.live)) {
@@ -180,7 +187,10 @@ export class StateStore {
     }
   }
 
-  /** Deletes the ConfigMaps of earlier names. Call it once no member carries such a name. */
+  /**
+   * Deletes the ConfigMaps of earlier names. Call it once no member is labelled with an earlier
+   * name.
+   */
   async deleteEarlier(mayWrite: () => boolean): Promise<void> {
     for (const live of await this.#readEarlier()) {
       if (!this.allowsWrites || !mayWrite()) return;
@@ -193,7 +203,7 @@ export class StateStore {
     this.#hasEarlierNames = false;
   }
 
-  /** Returns `undefined` if the caller must read the ConfigMap again and retry. */
+  /** Writes the ConfigMap. Returns `undefined` if the caller must read it again and retry. */
   async #apply({ live, content }: StateConfigMap): Promise<JsonObject | undefined> {
     const { config, stateId, ports, rules, version } = this.#setup;
     const body = renderStateConfigMap(content, {
@@ -235,14 +245,16 @@ export class StateStore {
     return { live, content: { ...content, scope } };
   }
 
-  /** Without a ConfigMap, the cluster is searched for kinds that have members. */
+  /**
+   * Rebuilds a missing ConfigMap's content by searching the cluster for kinds that have members.
+   */
   async #rebuild(): Promise<StoredState> {
     const found = await this.#setup.ports.cluster.findKindsOf(memberLabel(...this.memberSets));
     const earlier = (await this.#readEarlier()).map(readStoredState);
     const unanswered = found.unanswered.filter((kind) => parseKind(kind).kind !== ANY_KIND);
     // A stack that never wrote anything has no members among the kinds that cannot be listed.
     const isNew = found.kinds.length + unanswered.length + earlier.length === 0;
-    // After a rename, the earlier inventory says which of the forbidden kinds have members.
+    // After a rename, the earlier inventory already records which forbidden kinds have members.
     const forbidden = earlier.length === 0 ? found.unknown : [];
     const kinds = isNew ? [] : [...found.kinds, ...forbidden, ...found.unanswered];
     const scopes = [{ kinds, namespaces: [] }, ...earlier.map(({ scope }) => scope)];

@@ -33,7 +33,8 @@ export async function readStoredStatus(
     readStatus(content?.status ?? "") ?? emptyStatus(name),
     activeSuspension(content, liveness.nowMs),
   );
-  // A leader records a revision before it applies it, and the status afterwards.
+  // A leader records a revision before it applies it, and the status afterwards. If the two differ,
+  // the status is outdated.
   const { rollout: _, ...outdated } = status;
   const known = content?.revision === status.revision ? status : { ...outdated, inSync: false };
   return {

@@ -37,7 +37,10 @@ export async function hasAllPermissionsOfRole(
   return true;
 }
 
-/** `undefined` for a role with `nonResourceURLs`, which a `Permission` cannot express. */
+/**
+ * Expands a role's rules into permissions. Returns `undefined` if it has `nonResourceURLs`, which a
+ * `Permission` cannot express.
+ */
 function permissionsIn(role: JsonObject, namespace: string): readonly Permission[] | undefined {
   const rules = listAt(role, "rules");
   if (rules.some((rule) => textsAt(rule, "nonResourceURLs").length > 0)) return undefined;

@@ -28,10 +28,9 @@ interface Orphan extends ObjectId {
   readonly ownMode?: Mode | undefined;
 }
 
-/** A stack's objects and recorded kinds in the cluster, apart from the objects in Git. */
+/** A stack's orphans in the cluster, and the kinds in its inventory. */
 export interface StackOrphans {
   readonly leaving: readonly Orphan[];
-  /** The kinds in the inventory. */
   readonly recordedKinds?: readonly string[];
 }
 
@@ -42,8 +41,8 @@ interface Options {
 }
 
 /**
- * Finds a stack's orphans without running it. The stored status can be late or lost, and that of a large stack leaves objects out,
- * so members are listed too. @throws {ClusterError}
+ * Finds a stack's orphans without running it, from the stored status and by listing members. The
+ * status alone may be stale, missing or truncated. @throws {ClusterError}
  */
 export async function findOrphans(
   stack: StackConfig,
@@ -66,7 +65,8 @@ export async function findOrphans(
   const recordedKinds = [...new Set(states.flatMap(({ scope }) => scope.kinds))];
   const kinds = states.length > 0 ? recordedKinds : (await cluster.findKindsOf(label)).kinds;
   const lists = await Promise.all(kinds.map(async (kind) => listKind(kind, label, cluster)));
-  // A member can be forged, and one in an unrelated namespace must not widen the roles.
+  // Ignore members in unrelated namespaces: their labels could be forged to widen the generated
+  // roles.
   const namespaces = new Set([
     "",
     agent.namespace,
@@ -85,7 +85,10 @@ export async function findOrphans(
   return { leaving: [...members.values()], recordedKinds };
 }
 
-/** Empty if the list fails, as it does for `check` in the agent's pod. The stored status still counts. */
+/**
+ * Lists the members of one kind. Returns none if the list fails, as it does for `lockstep check` in
+ * the agent's pod.
+ */
 async function listKind(
   text: string,
   labelSelector: string,

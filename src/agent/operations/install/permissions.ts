@@ -50,7 +50,7 @@ export interface StackContent extends StackOrphans {
   readonly desired: Pick<DesiredState, "manifests" | "graph">;
 }
 
-/** By `Kind.group`. */
+/** Resource names, keyed by `Kind.group`. */
 export type Resources = ReadonlyMap<string, ResourceNames>;
 
 export interface StackPermissions {
@@ -59,7 +59,9 @@ export interface StackPermissions {
   readonly tenant: readonly Permission[];
 }
 
-/** Verbs on a kind. Without a namespace in the whole cluster, and without a name on every object. */
+/**
+ * Verbs on a kind. It is cluster-wide without `namespace`, and covers every object without `name`.
+ */
 interface AccessRule extends Kind {
   readonly verbs: readonly string[];
   readonly namespace?: string;
@@ -76,9 +78,9 @@ const LEASE = parseKind("Lease.coordination.k8s.io");
 const CRD = parseKind("CustomResourceDefinition.apiextensions.k8s.io");
 
 /**
- * The permissions for the requests that the agent sends for one stack. Kinds missing from `resources` need none.
- *
- * @param others The stacks of the same configuration.
+ * Computes the permissions that the agent needs for one stack. Kinds missing from `resources` need
+ * none.
+ * @param otherStacks The stacks of the same configuration.
  */
 export function permissionsOf(
   content: StackContent,
@@ -116,7 +118,10 @@ export function permissionsOf(
   return { agent: expand(own, resources), tenant: expand(objects, resources) };
 }
 
-/** Names come from Git, and must not become wildcards. */
+/**
+ * Expands rules into one permission per verb. A group or resource with `*` is dropped, because
+ * names from Git must not become wildcards.
+ */
 function expand(needs: readonly AccessRule[], resources: Resources): readonly Permission[] {
   return needs.flatMap(({ verbs, group, kind, namespace = "", name = "", isOptional = false }) => {
     const resource = resources.get(kindKey({ group, kind }));
@@ -158,8 +163,8 @@ function stateNeeds(
 }
 
 /**
- * A CRD shows whether its kind reports `observedGeneration`. Lists of CRDs and APIServices
- * distinguish a removed API from an unavailable one.
+ * Access to CRDs and APIServices. A CRD shows whether its kind reports `observedGeneration`, and
+ * the lists distinguish a removed API from an unavailable one.
  */
 function definitionNeeds(
   { desired, leaving: orphans, recordedKinds = [] }: StackContent,
@@ -168,7 +173,8 @@ function definitionNeeds(
   const members = [...desired.manifests.map(({ id }) => id), ...orphans];
   const targets = desired.graph.edges.map(({ target }) => target);
   const custom = [...members, ...targets].filter(isCustomKind);
-  // Without the lists, a member's kind that is no longer served holds every prune.
+  // The lists are required if a member has a custom kind: without them, a removed kind would block
+  // every prune.
   const isOptional = ![...members, ...recordedKinds.map(parseKind)].some(isCustomKind);
   if (isOptional && custom.length === 0) return [];
   return [
@@ -186,7 +192,10 @@ function isCustomKind(kind: Kind): boolean {
   return !isBuiltInKind(stubOf({ ...kind, namespace: "", name: "" }));
 }
 
-/** Observed objects need `create` and `patch` too: RBAC treats a dry run as a write. */
+/**
+ * Access to an object in Git. Mode `observe` needs `create` and `patch` too, because RBAC treats a
+ * dry run as a write.
+ */
 function objectNeeds(manifest: Manifest, stack: StackConfig): readonly AccessRule[] {
   const { id } = manifest;
   const mode = modeInStack(id, modeIn(manifest.body), stack);
@@ -204,7 +213,10 @@ function modeInStack(id: ObjectId, own: Mode | undefined, stack: StackConfig): M
   return chooseMode(id, own, { mode: stack.mode, modes }).mode;
 }
 
-/** Hooks and recreation delete objects even when pruning is off. */
+/**
+ * The delete verb, if the kind may be deleted. Hooks and recreation delete objects even when
+ * pruning is off.
+ */
 function deleteVerbs(kind: Kind, { mode, prune }: StackConfig): readonly string[] {
   const isProtected = isProtectedKind(kind) && !prune.kinds.includes(kindKey(kind));
   return isProtected || mode === "off" || mode === "observe" ? [] : ["delete"];
@@ -227,8 +239,8 @@ function podNeeds(id: ObjectId, body: JsonObject): readonly AccessRule[] {
 }
 
 /**
- * A claim's StorageClass shows whether it binds late, and a custom resource's pods may show its
- * running version.
+ * Access to the objects that a rollout is assessed by. A claim's StorageClass shows whether it
+ * binds late, and a custom resource's pods may show its running version.
  */
 function relatedNeeds({ stack, desired }: StackContent): readonly AccessRule[] {
   const { versionPaths } = compileHealth(stack.health);
@@ -252,8 +264,8 @@ function relatedNeeds({ stack, desired }: StackContent): readonly AccessRule[] {
 }
 
 /**
- * A custom resource's health depends on the workloads that it owns. Intermediate owners are usually
- * in the resource's API group.
+ * Access to the workloads that custom resources own, which determine their health. Intermediate
+ * owners are usually in the resource's API group.
  */
 function ownedNeeds({ stack, desired }: StackContent, resources: Resources): readonly AccessRule[] {
   const { health } = compileHealth(stack.health);
@@ -310,9 +322,8 @@ function restartNeeds(
 }
 
 /**
- * An account that has all permissions of a role may grant them without these verbs;
- * `hasAllPermissionsOfRole` tests that.
- *
+ * The `escalate` or `bind` verb for a role or binding in Git. An account that already has all of
+ * the role's permissions needs neither; see `hasAllPermissionsOfRole`.
  * @see
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
  */
@@ -323,7 +334,10 @@ function grantNeeds({ id, body }: Manifest): readonly AccessRule[] {
   return kind && name ? [{ ...id, kind, name, verbs: ["bind"] }] : [];
 }
 
-/** Without these, installing again right after a commit would take away the permission to prune. */
+/**
+ * Access to the orphans, so that reinstalling right after a commit keeps the permission to prune
+ * them.
+ */
 function orphanNeeds({ stack, leaving: orphans }: StackContent): readonly AccessRule[] {
   return orphans.flatMap(({ ownMode, ...id }) => {
     const mode = modeInStack(id, ownMode, stack);
@@ -332,7 +346,10 @@ function orphanNeeds({ stack, leaving: orphans }: StackContent): readonly Access
   });
 }
 
-/** A cluster-scoped object can be watched by name, but then a restarted agent cannot find it as an orphan. */
+/**
+ * Read access to an object's kind. For a cluster-scoped object, access by name is enough to sync
+ * it, but a restarted agent then cannot find it as an orphan.
+ */
 function readNeeds(id: ObjectId): readonly AccessRule[] {
   const wholeKind = { ...id, name: "", verbs: READ };
   return id.namespace === ""
@@ -360,7 +377,10 @@ function dependencyNeeds({ stack, desired }: StackContent): readonly AccessRule[
   ];
 }
 
-/** An unready custom resource holds a prune until the pods show that they do not use the orphan. */
+/**
+ * Access to pods, if the stack has custom resources. An unready one holds a prune until the pods
+ * show that they do not use the orphan.
+ */
 function unreadyNeeds({ desired, leaving: orphans }: StackContent): readonly AccessRule[] {
   const ids = desired.manifests.map(({ id }) => id);
   if (!ids.some(isCustomKind)) return [];
@@ -370,8 +390,8 @@ function unreadyNeeds({ desired, leaving: orphans }: StackContent): readonly Acc
 }
 
 /**
- * Before a prune, the agent checks whether any pod uses the object. Without these permissions, it
- * checks only the stack's own rollouts.
+ * Access to pods and their controllers, to check before a prune that none uses the object. Without
+ * it, the agent checks only the stack's own rollouts.
  */
 function podUserNeeds({ stack, desired, leaving: orphans }: StackContent): readonly AccessRule[] {
   if (!stack.prune.isEnabled) return [];
@@ -384,7 +404,10 @@ function podUserNeeds({ stack, desired, leaving: orphans }: StackContent): reado
   );
 }
 
-/** A downgrade waits until the kinds that can refer to its object are read in each namespace of the stack. */
+/**
+ * Access to the kinds that can refer to an object in Git. A downgrade waits until they have been
+ * read in each namespace of the stack.
+ */
 function downgradeNeeds({ stack, desired, leaving: orphans }: StackContent): readonly AccessRule[] {
   const ids = desired.manifests.map(({ id }) => id);
   const used = new Set([...ids, ...orphans].map(({ namespace }) => namespace || stack.namespace));
@@ -402,7 +425,7 @@ function downgradeNeeds({ stack, desired, leaving: orphans }: StackContent): rea
     ]);
 }
 
-/** A stack reads its dependents in other stacks with its own identity, even if those stacks are tenants. */
+/** Access to the stack's dependents in tenant stacks, which it reads with its own identity. */
 function tenantDependentNeeds(
   { stack, desired }: StackContent,
   others: readonly StackContent[],
@@ -430,9 +453,8 @@ function readinessNeeds(id: ObjectId, { health }: StackConfig): readonly AccessR
 }
 
 /**
- * To write an admission policy or its binding, a user must be able to read its parameters. For a
- * policy, the API server checks the literal name `*`, which grants access to no real object.
- *
+ * Access to the parameters of admission policies, which is required to write a policy or its
+ * binding. For a policy, the API server checks the literal name `*`, which matches no real object.
  * @see https://github.com/kubernetes/kubernetes/tree/master/pkg/registry/admissionregistration
  */
 function parameterNeeds({ desired }: StackContent): readonly AccessRule[] {

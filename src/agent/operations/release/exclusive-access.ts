@@ -17,10 +17,9 @@ interface ExclusiveAccessOptions {
 }
 
 /**
- * Runs a release when no agent can take the objects back: while this process holds the Lease, or
- * once its holder ignores them.
- *
- * @param work Must call its argument before each write.
+ * Runs `work` when no agent can manage the objects again: while this process holds the Lease, or
+ * once the Lease holder ignores them.
+ * @param work Must call `assertLeader` before each write.
  * @throws {ClusterError} `conflict` after the time-out, or when the Lease is lost.
  */
 export async function withExclusiveAccess<Result>(

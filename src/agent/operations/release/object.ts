@@ -70,14 +70,14 @@ function describeOwner(live: JsonObject): string {
 }
 
 /**
- * If another client has removed a label, the server rejects the patch as invalid before it compares
- * resource versions. So both errors indicate a race.
+ * Whether the error indicates a race. That includes `invalid`: if another client has removed a
+ * label, the server rejects the patch before it compares resource versions.
  */
 function isRetryable(error: unknown): boolean {
   return error instanceof ClusterError && (error.code === "conflict" || error.code === "invalid");
 }
 
-/** An API error as the outcome for an object. Any other error is thrown again. */
+/** Converts an API error into a failed outcome. Any other error is rethrown. */
 export function failedRelease(id: string, error: unknown): ReleasedObject {
   if (!(error instanceof ClusterError)) throw error;
   return { id, outcome: "refused", message: explainFailedRelease(error) };

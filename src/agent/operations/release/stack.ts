@@ -20,9 +20,8 @@ export interface ReleaseResult {
 }
 
 /**
- * Releases every member of a stack, and then deletes its state and Leases. After any failure the
- * state stays, because it records where members may be.
- *
+ * Releases every member of a stack, and then deletes its state and Leases. If anything fails, the
+ * state is kept, because it records where members may be.
  * @throws {ClusterError} if the state ConfigMap cannot be read, or belongs to another tool.
  */
 export async function releaseStack(
@@ -86,8 +85,8 @@ async function findMembers(stack: StackToRelease): Promise<Members> {
 }
 
 /**
- * The kinds in the inventory. If there is none, or it has a wildcard, every kind is searched for
- * members.
+ * The kinds in the inventory. If the inventory is missing or has a wildcard, the cluster is
+ * searched for kinds with members.
  */
 async function findKinds(
   stack: StackToRelease,

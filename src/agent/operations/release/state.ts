@@ -32,7 +32,7 @@ export interface StackToRelease {
 }
 
 interface StateConfigMaps {
-  /** The one for the current name comes first. */
+  /** The ConfigMaps that exist, starting with that of the current name. */
   readonly parents: readonly JsonObject[];
   /** Failed reads of the state ConfigMaps of earlier names. */
   readonly listFailed: readonly ReleasedObject[];
@@ -40,7 +40,7 @@ interface StateConfigMaps {
 
 /**
  * Reads the state ConfigMaps of the stack's current and earlier names. @throws {ClusterError} like
- * `readOwnState`.
+ * `readCurrentState`.
  */
 export async function readStateConfigMaps(stack: StackToRelease): Promise<StateConfigMaps> {
   const own = await readOwnState(stack);
@@ -72,8 +72,8 @@ export async function readOwnState(stack: StackToRelease): Promise<JsonObject | 
 }
 
 /**
- * Ignores a ConfigMap of that name that is not this stack's. @throws {ClusterError} if it cannot be
- * read.
+ * Reads the state ConfigMap of an earlier name, unless it belongs to another stack. @throws
+ * {ClusterError} if it cannot be read.
  */
 async function readEarlierState(
   stack: StackToRelease,
@@ -120,8 +120,8 @@ interface Removal {
 }
 
 /**
- * The current state ConfigMap is deleted after the other state, so that an interrupted release can
- * be found and repeated.
+ * The deletes in order. The current state ConfigMap follows the other state, so that an interrupted
+ * release can be repeated.
  */
 function removals(stack: StackToRelease): readonly Removal[] {
   const { stateId, ports } = stack;
@@ -141,7 +141,10 @@ function removals(stack: StackToRelease): readonly Removal[] {
 
 type Reader = (stack: StackToRelease, id: ObjectId) => Promise<JsonObject | undefined>;
 
-/** A stack of plain manifests has no inputs Secret, so a forbidden read is not an error. */
+/**
+ * Reads the inputs Secret. A forbidden read is not an error, because a stack of plain manifests has
+ * none.
+ */
 async function readInputsSecret(
   { ports }: StackToRelease,
   id: ObjectId,

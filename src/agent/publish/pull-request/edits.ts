@@ -29,7 +29,10 @@ import { adoptRenderedDrift } from "../../adopt/rendered-adoption.ts";
 import type { PublisherContext } from "../context.ts";
 import type { ReportPublisher } from "../reports.ts";
 
-/** The state of the drift pull request. `PullRequestPublisher` owns it, and lends it to one update at a time. */
+/**
+ * The state of the drift pull request. `PullRequestPublisher` owns it, and only one update changes
+ * it at a time.
+ */
 export interface PullRequestState {
   book: StoredProposals["book"];
   notes: StoredProposals["notes"];
@@ -40,11 +43,11 @@ export interface PullRequestState {
   /** The pull request is not changed before this time. */
   dueAtMs: number;
   /**
-   * The number and state of the newest pull request. If the forge shows something else, a user has
+   * The newest pull request as `<number> <state>`. If the forge shows something else, a user has
    * changed it.
    */
   newest: string;
-  /** The last edits of overlays and values files, so that polling the forge starts no render. */
+  /** The cached edits of overlays and values files, so that polling the forge needs no render. */
   built?: {
     readonly desired: DesiredState;
     readonly drifts: readonly LocatedDrift<ProposedDrift>[];
@@ -66,19 +69,19 @@ export interface PlannedEdits extends NewestAdoption {
 }
 
 /**
- * The most characters that are parsed for one pull request, including those parsed to verify edits.
- * This takes up to half a minute.
+ * The maximum number of characters parsed for one pull request, including those parsed to verify
+ * edits. That many take up to half a minute.
  */
 const READ_CHARACTERS_MAX = 32 * 1024 * 1024;
 
-/** Reasons which show that a later commit has settled the drifted field. */
+/** Reasons for not adopting a drift which mean that a later commit has resolved it. */
 const RESOLVED_REASONS: ReadonlySet<string> = new Set(["already", "git-moved", "no-manifest"]);
 
 /**
- * Plans the edits for all proposals that were not declined, and drops those that Git has settled.
- *
- * @returns `undefined` while the tip is not the active revision, because the tip may settle some of
- * them.
+ * Plans the edits for all proposals that were not declined, and drops those that a commit has
+ * resolved.
+ * @returns `undefined` while the tip is not the active revision, because the tip may resolve some
+ * of them.
  * @throws {SourceError}
  */
 export async function planEdits(context: PullRequestContext): Promise<PlannedEdits | undefined> {
@@ -223,8 +226,8 @@ export interface PullRequestInputs {
   readonly report: ReadonlyMap<string, string>;
   readonly wanted: string;
   /**
-   * The ids of drifts that Git has settled at this revision. A pass may still report them, for
-   * example on a held object.
+   * The ids of drifts that this revision resolves. A pass may still report them, for example on a
+   * held object.
    */
   readonly answered: ReadonlySet<string>;
 }

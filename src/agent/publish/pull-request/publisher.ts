@@ -25,7 +25,10 @@ const LOST_RACES_MAX = 5;
 
 type Context = Omit<PublisherContext, "currentStatus">;
 
-/** Keeps the stack's drift pull request up to date, one update at a time. While the forge is down, the changes wait. */
+/**
+ * Keeps the stack's drift pull request up to date, one update at a time. While the forge is down,
+ * changes are queued.
+ */
 export class PullRequestPublisher {
   readonly #context: Context;
   readonly #timer: Timer;
@@ -92,7 +95,10 @@ export class PullRequestPublisher {
     this.#start();
   }
 
-  /** After a webhook, the forge is read at once. Changes keep their rate limit. */
+  /**
+   * Reads the forge after the next pass, in response to a webhook. Changes to the pull request stay
+   * rate-limited.
+   */
   refresh(): void {
     if (this.#context.setup.ports.proposals === undefined) return;
     this.#proposal.published = undefined;
@@ -116,7 +122,10 @@ export class PullRequestPublisher {
     return reason ?? (setup.config.reports.values ? undefined : "values-off");
   }
 
-  /** An earlier release, or a run with other settings, may have stored values that are withheld now. */
+  /**
+   * Withholds private values in the restored proposals. An earlier version, or a run with other
+   * settings, may have stored them.
+   */
   #withholdRestored(): void {
     this.#isRestored = false;
     this.#proposal.book = this.#proposal.book.map((entry) => {
@@ -197,7 +206,10 @@ export class PullRequestPublisher {
     this.#schedule(delayMs);
   }
 
-  /** Never postpones the timer: waiting to make a change must not delay reading the forge. */
+  /**
+   * Schedules an update, unless one is already scheduled sooner. Waiting to make a change must not
+   * delay reading the forge.
+   */
   #schedule(delayMs: number): void {
     const atMs = this.#now() + delayMs;
     if (this.#timerAtMs <= atMs) return;

@@ -80,7 +80,7 @@ async function rebuildPullRequest(update: Update): Promise<UpdateOutcome> {
   return outcome;
 }
 
-/** @returns whether the newest pull request, or its state, differs from the last read. */
+/** Records the newest pull request. @returns whether its number or state changed. */
 function recordLatest({ proposal }: PullRequestContext, latest: PullRequest | undefined): boolean {
   const newest = latest === undefined ? "" : `${latest.number} ${latest.state}`;
   const hasChanged = newest !== proposal.newest;
@@ -91,7 +91,8 @@ function recordLatest({ proposal }: PullRequestContext, latest: PullRequest | un
 }
 
 /**
- * A user changed the pull request's base branch. It is left as it is, and no second one is opened.
+ * Handles a pull request whose base branch a user changed: it is not updated, and no second one is
+ * opened.
  */
 function leaveRetargeted(
   context: PullRequestContext,
@@ -104,7 +105,10 @@ function leaveRetargeted(
   return "same";
 }
 
-/** Keeps the existing object if it is equal, because the publisher detects changes by identity. */
+/**
+ * Sets the status, but keeps the existing object if it is equal, because the publisher detects
+ * changes by identity.
+ */
 function setPullRequestStatus(proposal: PullRequestState, status: PullRequestStatus): void {
   if (JSON.stringify(status) !== JSON.stringify(proposal.pullRequest)) {
     proposal.pullRequest = status;
@@ -123,7 +127,10 @@ async function publishOrClose(update: Update, planned: PlannedEdits): Promise<Up
   return await closePullRequest(context, ports.forge, latest);
 }
 
-/** The drifts without an edit. A removed field that Git does not set either is not worth a pull request. */
+/**
+ * The ids of the drifts that have no edit and are only reported. It excludes removed fields that
+ * Git does not set either.
+ */
 function findUneditedDrifts({ adoption }: PlannedEdits): ReadonlySet<string> {
   return new Set(
     adoption.refused
@@ -292,8 +299,8 @@ export async function labelPullRequest({ proposal, setup }: PullRequestContext):
 }
 
 /**
- * Each consecutive close doubles the wait for the next pull request, up to this many times. This
- * limits the pull requests for drift that comes and goes.
+ * The maximum number of times that the wait for the next pull request doubles, once per consecutive
+ * close. The wait limits pull requests for intermittent drift.
  */
 const DOUBLINGS_MAX = 6;
 

@@ -52,7 +52,7 @@ export type ClusterQuery = QueryOf<
 
 type Ports = Pick<StackPorts, "cluster" | "clock">;
 
-/** What is needed to find the other objects that belong to a rollout. */
+/** The inputs for finding the other objects that belong to a rollout. */
 interface RolloutScope {
   readonly paths: VersionPaths;
   readonly cache: Pick<ClusterCache, "relatedOf" | "readOwned">;

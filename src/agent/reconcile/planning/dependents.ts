@@ -23,7 +23,7 @@ import { memberLabel } from "../../runtime/selections.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { StateStore } from "../../state/store.ts";
 
-/** A kind with more objects counts as a failed list. */
+/** The maximum number of objects of one kind. More count as a failed list. */
 const OBJECTS_MAX = 20_000;
 
 /** One kind to list. */
@@ -69,13 +69,14 @@ export async function searchDependents(
 
 interface MemberSearches {
   readonly searches: readonly Search[];
-  /** Set if state ConfigMaps could not be read, although that is permitted. */
+  /** Set if reading the state ConfigMaps failed for a reason other than permissions. */
   readonly listFailed: readonly UnlistedKind[];
 }
 
 /**
- * State ConfigMaps record the kinds of each stack. Generated roles cannot list them, so the other stacks of the configuration are
- * read by name, and members of other installations are searched for among the kinds that this stack may list anyway.
+ * Plans the searches for members of other stacks, whose kinds are recorded in their state
+ * ConfigMaps. Generated roles cannot list those, so the stacks of this configuration are read by
+ * name. For other installations, it then searches the kinds that this stack may list anyway.
  */
 async function findMemberSearches(
   setup: StackSetup,
@@ -100,7 +101,7 @@ async function findMemberSearches(
       ...state.memberSets,
       ...visible.map((other) => setup.idsOf(other).applySetId),
     ]);
-    // Only Lockstep reads the annotation, so the sets of other tools are left out.
+    // Only Lockstep reads `lockstep.dev/after`, so the ApplySets of other tools are ignored.
     const foreign = states
       .filter((each) => toolOf(each) === "lockstep")
       .filter((each) => !known.has(labelOf(each, APPLY_SET_KEYS.id) ?? ""))
@@ -135,7 +136,7 @@ async function findMemberSearches(
   }
 }
 
-/** @throws {ClusterError} */
+/** Reads the kinds and namespaces in a stack's inventory. @throws {ClusterError} */
 async function readScope(stateId: ObjectId, { ports }: StackSetup): Promise<ApplySetScope> {
   const observed = await ports.ownCluster.read({ id: stateId, apiVersion: "v1" });
   return observed.kind === "present"
@@ -143,7 +144,7 @@ async function readScope(stateId: ObjectId, { ports }: StackSetup): Promise<Appl
     : { kinds: WORKLOAD_KINDS, namespaces: [] };
 }
 
-/** A kind that is not served has no objects. */
+/** Lists the objects of one search. A kind that is not served has none. */
 async function search(wanted: Search): Promise<FoundDependents> {
   const { cluster, labelSelector, wherePermitted } = wanted;
   const groupKind = parseKind(wanted.kind);
@@ -178,7 +179,7 @@ function listFailureOf(
   };
 }
 
-/** Searches overlap. */
+/** Merges search results and removes duplicates. */
 function join(all: readonly FoundDependents[]): FoundDependents {
   const objects: readonly JsonObject[] = all.flatMap((each) => each.objects);
   return {

@@ -10,7 +10,7 @@ import {
 import type { StackSetup } from "../../runtime/setup.ts";
 import { pause } from "../../runtime/timers.ts";
 
-/** The most external targets of one stack. */
+/** The maximum number of external targets per stack. */
 const TARGETS_MAX = 100;
 
 const CONCURRENCY = 16;
@@ -33,7 +33,7 @@ interface Polled {
 /** The versions of targets outside the cluster. They cannot be watched, so they are polled. */
 export class ExternalTargets {
   readonly #setup: StackSetup;
-  /** By `externalKey`. */
+  /** Keyed by `externalKey`. */
   readonly #targets = new Map<string, Polled>();
 
   constructor(setup: StackSetup) {
@@ -68,7 +68,7 @@ export class ExternalTargets {
     );
   }
 
-  /** Stops polling all other targets. */
+  /** Stops polling every target that is not in the list. */
   retain(targets: readonly ExternalTarget[]): void {
     const wanted = new Set(targets.map(externalKey));
     for (const key of this.#targets.keys()) if (!wanted.has(key)) this.#targets.delete(key);
@@ -110,7 +110,7 @@ export class ExternalTargets {
       if (this.#targets.size >= TARGETS_MAX) {
         return { result: { kind: "unreachable", error: "too-many" }, secretVersion: "" };
       }
-      // It counts against the limit while its request runs.
+      // Add the target now, so that it counts against the limit while its request runs.
       this.#targets.set(key, { target, polledAtMs, rollout: UNPOLLED });
     }
     const result = await this.#request(target, signal);
@@ -118,7 +118,7 @@ export class ExternalTargets {
     return result;
   }
 
-  /** The Secret is read each time, so that a change to it counts at once. */
+  /** Queries one target. Its Secret is read each time, so that a change takes effect at once. */
   async #request(
     { ref, kind }: ExternalTarget,
     signal: AbortSignal | undefined,
@@ -136,7 +136,7 @@ export class ExternalTargets {
       });
       return { result, secretVersion: resourceVersionOf(observed.object) };
     } catch (error) {
-      // The edge to the Secret reports the API error.
+      // The error is not reported here, because the dependency on the Secret reports it.
       if (!(error instanceof ClusterError)) throw error;
       return UNPOLLED;
     }

@@ -15,19 +15,23 @@ import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.
 import type { DesiredState, EarlierManifest, Snapshot } from "../../../core/plan/model/snapshot.ts";
 
 /**
- * Puts live values into the fields that a chart generates. This happens for each plan rather than for each render, so a write
- * carries the values of the very version of the object that guards it.
+ * Copies live values into the fields that a chart generates, such as random passwords. This is done
+ * per plan, not per render, so that a write has the values of the resourceVersion in its
+ * precondition.
  */
 export class GeneratedValues {
-  /** The last live version that had all its generated fields: a deleted Secret is recreated with its password. */
+  /**
+   * The last live version of each object that had all its generated fields, so that a deleted
+   * Secret is recreated with the same password.
+   */
   #lastComplete = new Map<ObjectKey, JsonObject>();
-  /** The planner caches by the identity of manifests. */
+  /** Each manifest's copy with live values. It is reused because the planner caches by identity. */
   readonly #withLiveValues = new WeakMap<Manifest, Manifest>();
   readonly #findGenerating = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter((each) => fieldsOf(each).length > 0),
   );
 
-  /** By `manifestAtKey`: earlier manifests that have generated fields. */
+  /** Earlier manifests that have generated fields, keyed by `manifestAtKey`. */
   readonly #earlier = new Map<string, Manifest>();
   #active:
     | {

@@ -55,7 +55,7 @@ export class HistoryStore {
     );
   }
 
-  /** Marks the retries that were due at this time as planned. */
+  /** Records when the last plan was made. Retries that were due by then have been attempted. */
   notePlanned(atMs: number): void {
     this.#plannedAtMs = atMs;
   }
@@ -68,7 +68,7 @@ export class HistoryStore {
     this.#onChange(key);
   }
 
-  /** Continues from what an earlier run or another leader stored. */
+  /** Restores the history that an earlier run or another leader stored. */
   restore(status: StackStatus | undefined, { endedJobs }: StoredState): void {
     if (status !== undefined) {
       for (const key of this.#entries.keys()) this.set(key, undefined);

@@ -29,18 +29,21 @@ import { PodUsers } from "./pod-users.ts";
 import { ofType, type QueryParts, QueryRunner } from "./query-runner.ts";
 import { SnapshotBuilder } from "./snapshot-builder.ts";
 
-/** Rounds of queries in one pass: reads, earlier commits, dry runs, probes, fresh reads, and a spare for each. */
+/**
+ * The maximum number of query rounds per pass: reads, earlier commits, dry runs, probes and fresh
+ * reads, with spare rounds for each.
+ */
 const ROUNDS_MAX = 12;
 
 /**
- * A full plan of a large stack takes seconds. It yields to the event loop after this many objects,
- * so that Leases, probes and other stacks keep running.
+ * The number of objects to plan before yielding to the event loop. A full plan of a large stack
+ * takes seconds, and must not block Leases, probes and other stacks.
  */
 const OBJECTS_PER_YIELD = 200;
 
 /**
- * The content whose keyed digest seals receipts. It has no kind, so that digest appears on no
- * workload and stays secret.
+ * An empty object, whose keyed digest is the secret that authenticates receipts. It has no kind, so
+ * the same digest never appears on a workload.
  */
 const NO_CONTENT = {};
 
@@ -56,7 +59,7 @@ interface Parts extends QueryParts {
 
 export interface PlannedPass {
   readonly plan: Plan;
-  /** Its maps are valid until the next pass begins. */
+  /** The snapshot's maps are valid only until the next pass begins. */
   readonly snapshot: Snapshot;
   readonly index: RevisionIndex;
 }
@@ -85,7 +88,7 @@ export class PlannerState {
   readonly #unmanaged = new Map<ObjectKey, ObjectRef>();
   /** Objects outside the stack that hold one of its writes. */
   #blocking: readonly ObjectRef[] = [];
-  /** Objects that changed since `learn` last ran. */
+  /** Objects that changed since `updateHistory` last ran. */
   readonly #touched = new Set<ObjectKey>();
   #needsFullPlan = true;
   #isQuerying = false;
@@ -185,7 +188,8 @@ export class PlannerState {
     }
     this.#touched.clear();
     this.#blocking = findUnmanagedBlockers(plan, snapshot);
-    // An object may change before its watch starts, and no event would report that.
+    // Requeue for a new watch: the object may change before the watch starts, and no event would
+    // report that.
     if (this.#watchedByName().some(({ id }) => !watched.has(objectKey(id)))) {
       this.#parts.queue.requestPass();
     }
@@ -253,7 +257,10 @@ export class PlannerState {
     };
   }
 
-  /** A prune confirmation for another commit may be for a tip that has not been fetched yet. */
+  /**
+   * Fetches the source if a new prune confirmation names another commit, which may be a newer tip.
+   * @returns `commit`.
+   */
   async #checkConfirmation(commit: string): Promise<string> {
     const isNew = !["", this.#revision, this.#seenConfirmation].includes(commit);
     this.#seenConfirmation = commit;

@@ -11,14 +11,14 @@ import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { Watches } from "../../cache/watches.ts";
 import { podSelection, scopeOfKey } from "../../runtime/selections.ts";
 
-/** The pods of a namespace, then those of their controllers that we may list. */
+/** Lists the pods of a namespace, followed by the pod controllers that we are permitted to list. */
 export async function listPodsAndControllers(
   namespace: string,
   cluster: ClusterPort,
 ): Promise<ListedPods> {
   const selection = podSelection("Pod", namespace);
   try {
-    // Controllers are read first: a pod that one of them creates in between then shows in the second read.
+    // List controllers first, so that a pod that is created in between appears in the pod list.
     const controllers = await Promise.all(
       POD_CONTROLLERS.map(async (kind) =>
         cluster.list({ ...selection, ...kind }).catch(ifForbidden),
@@ -36,7 +36,10 @@ function ifForbidden(error: unknown): readonly JsonObject[] {
   throw error;
 }
 
-/** Remembers the pod or controller that holds each orphan, so that a lasting hold does not list a namespace in every pass. */
+/**
+ * Caches the pod or controller that blocks each orphan's prune, so that the namespace is not listed
+ * in every pass.
+ */
 export class PodUsers {
   #held = new Map<ObjectKey, { readonly user: PodUser; readonly listedAtMs: number }>();
 
@@ -51,8 +54,8 @@ export class PodUsers {
   }
 
   /**
-   * Returns the users that still hold an orphan. A watched pod holds it until it stops. Any other
-   * user holds it for a short time, and only while the stack is unchanged.
+   * Returns the cached pods and controllers that still block an orphan. A watched pod blocks it
+   * until the pod stops. Any other entry expires after a short time, or when the stack changes.
    */
   read(watches: Watches, hasStackChanged: boolean, nowMs: number): ReadonlyMap<ObjectKey, PodUser> {
     for (const [key, { user, listedAtMs }] of this.#held) {

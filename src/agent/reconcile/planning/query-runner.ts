@@ -20,10 +20,13 @@ import { searchDependents } from "./dependents.ts";
 /** More reads than this are sent as one batch, which the adapter may turn into a LIST. */
 const SINGLE_READS_MAX = 16;
 
-/** How long a slow read extends the wait for the next read of the same object. */
+/** How long the longer time-out lasts that an object gets after a slow read. */
 const EXTENSION_MS = 120_000;
 
-/** Longer than for the API server, because earlier commits have to be fetched and rendered. */
+/**
+ * How long a pass waits for Git. It is longer than for the API server, because earlier commits must
+ * be fetched and rendered.
+ */
 const GIT_WAIT_MS = 10_000;
 
 export interface QueryParts {
@@ -58,7 +61,7 @@ export class QueryRunner {
     return this.#lateResults.splice(0);
   }
 
-  /** @returns the results, and the objects whose request is slow. */
+  /** Runs one round of queries. @returns the results, and the objects whose request is slow. */
   async run(
     queries: readonly Query[],
   ): Promise<{ readonly results: readonly QueryResult[]; readonly slow: readonly ObjectKey[] }> {
@@ -109,7 +112,8 @@ export class QueryRunner {
           managers: [rules.manager, ...rules.renamedFrom],
         }),
       onLate: (result, durationMs) => {
-        // Only a read of the running pass may open a gate, so the next pass repeats it and waits longer.
+        // Discard a late successful read, because only a read in the current pass may open a gate.
+        // The next pass repeats it and waits longer.
         if (isSuccessfulRead(result)) this.#extendWait(key, durationMs);
         else this.#lateResults.push(result);
       },
@@ -141,7 +145,8 @@ export class QueryRunner {
 
   async #queryGit(queries: readonly QueryOf<"manifest-at">[]): Promise<readonly QueryResult[]> {
     const { source } = this.#parts;
-    // Another process may have applied that commit because it is ahead of us. If the tip moved, this pass writes nothing.
+    // Fetch first: another process may have applied a newer commit. If the tip has moved, this pass
+    // writes nothing.
     await source.fetch();
     const results: QueryResult[] = [];
     for (const [commit, group] of groupBy(queries, (each) => each.commit)) {
@@ -172,7 +177,7 @@ export class QueryRunner {
         await otherStacks.refresh();
         return queries.map(({ type, ref }) => ({ type, object: objectKey(ref.id) }));
       },
-      // A later commit may have moved the objects.
+      // Discard a late result after a new commit, which may have moved the objects.
       keepsLateResult: () => source.desired?.revision === revision,
     });
   }
@@ -197,8 +202,8 @@ export class QueryRunner {
   }
 
   /**
-   * Sends one request for several objects. If it is slow, they are added to `slow`. If a late
-   * result is not kept, the next pass repeats the query.
+   * Sends one request for several objects, and adds them to `slowKeys` if it is slow. If a late
+   * result is discarded, the next pass repeats the query.
    */
   async #runBatch(
     queries: readonly Query[],
@@ -252,7 +257,10 @@ function isSuccessfulRead(result: QueryResult): boolean {
   return result.type === "object" && result.value.kind !== "unreadable";
 }
 
-/** Unlike p-limit, this creates no promise for an item until its turn, and a first sync has thousands. */
+/**
+ * Maps items with limited concurrency. Unlike p-limit, it creates no promise for an item until its
+ * turn, which matters for the thousands in a first sync.
+ */
 async function mapConcurrently<Item, Result>(
   items: readonly Item[],
   concurrency: number,

@@ -18,10 +18,13 @@ import { SLOW_REASON } from "../../runtime/slow-requests.ts";
 import type { QueryResult } from "./cluster-queries.ts";
 import { HistoryStore } from "./history-store.ts";
 
-/** A rejected dry run is repeated after this time, because its cause, such as a policy, can go away without an event. */
+/**
+ * How long a rejected dry run is cached. Its cause, such as a policy, can go away without a watch
+ * event.
+ */
 const REJECTED_MS = 60_000;
 
-/** The Events of a stalled object are read again by the first pass after this time. */
+/** How long the warning Events of a stalled object are cached. */
 const WARNING_MS = 300_000;
 
 /** How long to wait before trying an unreadable commit again. */
@@ -73,7 +76,7 @@ export class SnapshotBuilder {
   readonly #fresh = new Set<ObjectKey>();
   /** Objects with a slow request. */
   readonly #held = new Set<ObjectKey>();
-  /** Objects with an entry that is valid for this pass only. */
+  /** Objects whose cached entry is overridden for this pass only. */
   readonly #overlaid = new Set<ObjectKey>();
 
   get parts(): KeyedParts {
@@ -98,8 +101,8 @@ export class SnapshotBuilder {
   }
 
   /**
-   * Starts a pass, so that earlier reads no longer count as fresh. A held object keeps its dry
-   * runs, so that it makes progress even if each one is slow.
+   * Starts a pass, so that earlier reads no longer count as fresh. An object with a slow request
+   * keeps its dry runs, so that it makes progress even if each one is slow.
    */
   begin(observed: ObservedState, nowMs: number): void {
     for (const results of this.#allResults) results.expire(nowMs, this.#held);
@@ -175,15 +178,12 @@ export class SnapshotBuilder {
     this.#overlay(object);
   }
 
-  /**
-   * Keeps the dry runs of drift that is not reverted. They are valid until the object's next
-   * version.
-   */
+  /** Keeps the dry runs of drift that is not reverted. They are valid until the object changes. */
   keepDriftDryRuns(object: ObjectKey): void {
     this.#dryRuns.keep(object, (key, { kind }) => kind === "accepted" && !isPreflightKey(key));
   }
 
-  /** The other stacks have to be checked again after each commit. */
+  /** Discards the checks of other stacks, which must be repeated after each commit. */
   forgetOtherStacks(): void {
     for (const key of this.#checked.keys()) this.#changed.add(key);
     this.#checked.clear();
@@ -199,12 +199,15 @@ export class SnapshotBuilder {
   }
 }
 
-/** An accepted dry run and a rejected preflight are stored in the object's history instead. */
+/**
+ * Whether to cache a rejected dry run. Accepted dry runs and rejected preflights are stored in the
+ * object's history instead.
+ */
 function isCacheableRejection({ key, value }: KeyedResult<DryRunResult>): boolean {
   return value.kind === "refused" && value.error.retry !== "after-wait" && !isPreflightKey(key);
 }
 
-/** A probe that leads to a delete must be fresh. */
+/** Whether to cache a probe (a dry-run create). One that leads to a delete must be fresh. */
 function isCacheableProbe({ key, value }: KeyedResult<ProbeResult>): boolean {
   return (
     (value.kind === "clean" || value.retry !== "after-wait") &&
@@ -219,7 +222,7 @@ interface KeyedResult<Value> {
 }
 
 /**
- * The most results that are kept for one object. The oldest is dropped first, and queried again if
+ * The maximum number of results kept per object. The oldest is dropped first, and queried again if
  * needed.
  */
 const PER_OBJECT_MAX = 4;
@@ -239,7 +242,7 @@ class QueryResults<Value> {
     return this.#values;
   }
 
-  /** @param untilMs 0 for this pass only. */
+  /** Stores a result. @param untilMs When it expires; 0 keeps it for this pass only. */
   set({ object, key, value }: KeyedResult<Value>, untilMs: number): void {
     const others = (this.#byObject.get(object) ?? []).filter((each) => each !== key);
     this.#byObject.set(object, others.concat(key));

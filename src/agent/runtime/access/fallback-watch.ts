@@ -36,7 +36,7 @@ export class FallbackWatch implements ResourceWatch {
   readonly selection: Selection;
   readonly #options: FallbackOptions;
   #clusterWide: ResourceWatch | undefined;
-  /** By namespace or name. */
+  /** The fallback watches, keyed by namespace or object name. */
   readonly #parts = new Map<string, ResourceWatch>();
   readonly #skipped = new Map<string, WatchState>();
   readonly #objects = new Map<ObjectKey, JsonObject>();
@@ -79,7 +79,10 @@ export class FallbackWatch implements ResourceWatch {
     };
   }
 
-  /** Call this when the parts may have changed. */
+  /**
+   * Starts and stops the fallback watches. Call it when the stack's namespaces or objects may have
+   * changed.
+   */
   rescope(): void {
     if (
       this.#worstState !== undefined ||
@@ -133,7 +136,7 @@ export class FallbackWatch implements ResourceWatch {
       for (const key of [...state.objects.keys(), ...state.gone.keys()]) this.#copy(key, state);
     }
     if (!this.isPartial) return;
-    // Retrying would fill the audit log with denied requests.
+    // Stop the cluster-wide watch, whose retries would fill the audit log with denied requests.
     this.#clusterWide?.stop();
     this.#clusterWide = undefined;
   }

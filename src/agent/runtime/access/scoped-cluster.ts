@@ -23,8 +23,8 @@ import type {
 import { FallbackWatch, isForbidden, type WatchPart } from "./fallback-watch.ts";
 
 /**
- * The most cluster-scoped objects of one kind that are watched by name. Above it, the stack needs
- * permission to list the kind.
+ * The maximum number of cluster-scoped objects of one kind watched by name. With more, the stack
+ * needs permission to list the kind.
  */
 const NAMES_MAX = 500;
 
@@ -38,7 +38,7 @@ export class ScopedCluster implements ClusterPort {
   /** Namespaces that may hold members although neither Git nor the inventory names them. */
   readonly #likelyNamespaces: readonly string[];
   #recordedNamespaces: readonly string[] = [];
-  /** The namespaces in Git by kind; the empty one for a cluster-scoped kind. */
+  /** For each kind in Git, its namespaces. A cluster-scoped kind has the empty namespace. */
   #inGit = new Map<string, Set<string>>();
   /**
    * Cluster-scoped objects by kind and name. The value says whether the object is still in Git; the
@@ -81,7 +81,7 @@ export class ScopedCluster implements ClusterPort {
     this.#rescope();
   }
 
-  /** Forbidden watches without which drift or health is unknown. */
+  /** Returns an error for each forbidden watch that is needed to detect drift or health. */
   findErrors(): readonly ErrorStatus[] {
     return [...this.#watches].flatMap((watch) => {
       const kind = kindKey(idOfSelection(watch.selection));
@@ -165,8 +165,8 @@ export class ScopedCluster implements ClusterPort {
   }
 
   /**
-   * Lists the same namespaces as the member watches. Generated roles grant a kind only in the
-   * namespaces that contain it.
+   * A view whose `list` covers the same namespaces as the member watches. Generated roles grant a
+   * kind only in the namespaces that contain it.
    */
   readonly permitted: Pick<ClusterPort, "findKind" | "list"> = {
     findKind: async (kind) => this.findKind(kind),
@@ -229,7 +229,8 @@ export class ScopedCluster implements ClusterPort {
   ): (request: Request) => Promise<Result> {
     return async (request) => {
       const { id } = request.ref;
-      // A manifest's scope is a guess until its kind is served, and the server ignores a namespace that does not apply.
+      // Look up the kind's real scope before checking the policy: the server ignores the namespace
+      // of a cluster-scoped object.
       const served =
         this.#policy.namespaces.length === 0
           ? undefined

@@ -30,7 +30,7 @@ export interface ContentOptions extends RenderOptions {
 
 /** The manifests of a commit, with their validation errors and warnings. */
 export interface Content {
-  /** By file. An unchanged file gives the same array as before. */
+  /** The objects of each file. An unchanged file gives the same array as before. */
   readonly objects: readonly (readonly ParsedManifest[])[];
   readonly problems: readonly Problem[];
   readonly warnings: readonly Warning[];
@@ -67,7 +67,10 @@ export async function readContent(
   };
 }
 
-/** A file that its blob alone determines is kept in parsed form only, and does not reach a renderer again. */
+/**
+ * Renders and parses the selected files. A file that depends only on its blob is cached in parsed
+ * form, and is not rendered again.
+ */
 async function parseSelection(
   commit: string,
   selection: SourceSelection,
@@ -93,7 +96,7 @@ async function parseSelection(
   const built: ParsedFile[] = [];
   let count = 0;
   for (const output of rendered.files) {
-    // Assembly rejects the revision, so the remaining files would only take time and memory.
+    // Stop early: a revision with this many objects is rejected anyway.
     if (count > OBJECTS_MAX) break;
     const { path, text, isBuilt = false } = output;
     const slot = unfilled.get(path);

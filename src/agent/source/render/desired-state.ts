@@ -35,7 +35,7 @@ interface Assembled {
   readonly samples: readonly ParsedManifest[];
   readonly targetKinds: readonly string[];
   readonly scopeOf: ScopeOf;
-  /** All that the result depends on besides the files. */
+  /** Everything besides the files that the result depends on. */
   readonly settings: unknown;
 }
 
@@ -44,7 +44,10 @@ interface Base extends Assembled {
   readonly graph: Graph;
 }
 
-/** Builds the manifests and graph of a revision from the last valid one. What did not change keeps its identity. */
+/**
+ * Builds the manifests and graph of a revision incrementally from the last valid one. Unchanged
+ * objects keep their identity.
+ */
 export class DesiredStateBuilder {
   #base: Base | undefined;
   readonly #digested = new WeakMap<
@@ -73,7 +76,10 @@ export class DesiredStateBuilder {
     return { ...context, assembly, files };
   }
 
-  /** A valid, complete revision becomes the base for the next one. */
+  /**
+   * Builds the dependency graph, or reuses the last one. A valid, complete revision becomes the
+   * base for the next.
+   */
   graph(assembled: Assembled, options: BuildOptions, isPartial: boolean): Graph {
     const { assembly, scopeOf, settings } = assembled;
     const manifests = assembly.ok ? assembly.value.manifests : assembly.rest;
@@ -111,7 +117,8 @@ async function assembleEdit(
 ): Promise<Assembled | undefined> {
   const before = [...base.files].filter((each) => !files.has(each)).flat();
   const after = [...files].filter((each) => !base.files.has(each)).flat();
-  // An edit is assembled twice, so it saves nothing when it covers most objects, as with a chart.
+  // The incremental path assembles the changed objects twice, so skip it if most have changed, as
+  // with a chart.
   if (before.length !== after.length || after.length > base.value.manifests.length / 2) {
     return undefined;
   }

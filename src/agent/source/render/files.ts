@@ -34,7 +34,7 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import type { SourceCache } from "./source-cache.ts";
 
-/** The most blobs that are read at the same time. */
+/** The maximum number of concurrent blob reads. */
 const READS_MAX = 16;
 
 interface SourceOptions {
@@ -53,8 +53,8 @@ export interface SourceSelection extends Selection {
 }
 
 /**
- * Selects the files of a commit to render. `unread` lists the files that no renderer gets but that
- * may define objects.
+ * Selects the files of a commit to render. The result also lists files that no renderer reads but
+ * that may define objects.
  */
 export async function selectSource(
   commit: string,
@@ -104,7 +104,10 @@ async function listOwnEntries(
   return beside.some(({ path }) => OVERRIDE_FILE.test(path)) ? [...own, ...beside] : own;
 }
 
-/** Flux reads `.sourceignore` files in the whole repository, so those above the stack's path count too. */
+/**
+ * Finds the files that Flux would exclude. Flux reads `.sourceignore` files in the whole
+ * repository, so those above the stack's path count too.
+ */
 async function readFluxRules(
   commit: string,
   own: readonly TreeEntry[],
@@ -127,8 +130,8 @@ async function readFluxRules(
 }
 
 /**
- * `flux build` always applies the default rules, but source-controller drops them once a repository has rules of its own.
- * So Flux may have applied such a file, and skipping its objects is worth a warning.
+ * Warns about manifests that Flux's default rules exclude. Flux may have applied them: `flux build`
+ * always uses the default rules, but source-controller drops them once a repository has its own.
  */
 async function warnOfDefaultRules(
   own: readonly TreeEntry[],
@@ -147,7 +150,10 @@ async function warnOfDefaultRules(
   return warnings;
 }
 
-/** For Argo CD, a chart or kustomization in a subfolder is a set of plain files, which the marker can hide. */
+/**
+ * Whether Argo CD's skip marker hides a chart or kustomization in a subfolder, which Argo CD treats
+ * as plain files.
+ */
 async function isSkippedBuild(
   { path, entry }: SelectedFile,
   options: SourceOptions,

@@ -136,7 +136,10 @@ async function orError<Result>(
   }
 }
 
-/** Waits for all items before it throws, so that no child process outlives the checkout. */
+/**
+ * Maps items concurrently. It waits for all of them before it throws, so that no child process
+ * outlives the checkout.
+ */
 async function mapAll<Item, Result>(
   items: readonly Item[],
   work: (item: Item) => Promise<Result>,

@@ -6,10 +6,10 @@ import { parseFileInSteps } from "../../../core/manifests/parsing/file.ts";
 import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
 import type { SourceCache } from "./source-cache.ts";
 
-/** A text of this length is parsed in a few hundredths of a second. */
+/** The longest text that is parsed without yielding. It takes a few hundredths of a second. */
 const UNINTERRUPTED_LENGTH_MAX = 64 * 1024;
 
-/** Parses a renderer's output. The result is cached for as long as the output is. */
+/** Parses a renderer's output. The result stays cached as long as the output does. */
 export async function parseRendered(
   file: RenderedFile,
   cache: SourceCache,
@@ -30,7 +30,10 @@ export async function parseRendered(
   return result;
 }
 
-/** `parseFile`, but timers and I/O run between the documents of a large file, so that the Lease is renewed. */
+/**
+ * Like `parseFile`, but yields to the event loop between the documents of a large file, so that the
+ * Lease can be renewed.
+ */
 export async function parseFileAsync(
   ...input: Parameters<typeof parseFileInSteps>
 ): Promise<ParsedFile> {
@@ -46,7 +49,7 @@ export function mayUseVariables(text: string): boolean {
   return /\$[${]/.test(text);
 }
 
-/** A template that is switched off renders to nothing, so empty output is not reported. */
+/** Drops the reports of empty output, because a disabled template renders to nothing. */
 function withoutEmptyOutput(parsed: ParsedFile): ParsedFile {
   if (!parsed.ok) return parsed;
   const leftOut = parsed.value.leftOut.filter(({ fault }) => fault !== null);

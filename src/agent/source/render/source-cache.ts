@@ -40,14 +40,20 @@ export function openSourceCache(): SourceCache {
   };
 }
 
-/** In characters of rendered text. Parsed objects live as long as their text and take several times as much. */
+/**
+ * The cache size in characters of rendered text. Parsed objects live as long as their text and take
+ * several times as much memory.
+ */
 const TOTAL_SIZE_MAX = 96 * 2 ** 20;
 const PATH_SIZE_MAX = 4 * 2 ** 20;
-/** The active output and the one before it are kept even if they exceed the size for one path. */
+/**
+ * The number of versions that are kept even above `PATH_SIZE_MAX`: the active one and its
+ * predecessor.
+ */
 const VERSIONS_MIN = 2;
 const VERSIONS_MAX = 20;
 
-/** Counted for each path, so that the total size also bounds their number. */
+/** The size that is added for each path, so that the total size also limits the number of paths. */
 const PATH_OVERHEAD = 256;
 
 interface Version<Value> {
@@ -112,8 +118,8 @@ interface Failure {
 }
 
 /**
- * Throws a recent error again without repeating the work, so that passes do not hammer a registry
- * or wait for a hung program.
+ * Caches recent errors and rethrows them until their backoff ends, so that passes do not overload a
+ * registry or wait for a hung program.
  */
 class FailureCache {
   readonly #failures = new LRUCache<string, Failure>({ max: FAILURES_MAX });
