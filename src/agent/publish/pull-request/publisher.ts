@@ -71,7 +71,8 @@ export class PullRequestPublisher {
     this.#proposal.published = undefined;
     if (text === undefined) return;
     const { book, notes } = parseProposals(text);
-    Object.assign(this.#proposal, { book, notes });
+    this.#proposal.book = book;
+    this.#proposal.notes = notes;
     this.#isRestored = book.length > 0;
     if (notes.ownCloses === 0) return;
     this.#proposal.newest = `${notes.closed} closed`;

@@ -96,19 +96,10 @@ function keysOfOther(
   other: Reconciler,
   orphan: string,
 ): ReadonlySet<string> | undefined {
-  const { config, stateId } = other.setup;
-  const applySetId = "applyset-other-v1";
-  const sibling = {
-    name: "other",
-    applySetId,
-    earlierSets: new Set<string>(),
-    config,
-    stateId,
-  };
   const registry = new StackRegistry();
   registry.add("other", other);
   const otherStacks = new OtherStacks(
-    { ...stack.setup, otherStacks: [sibling] },
+    { ...stack.setup, otherStacks: [{ ...other.setup.config, name: "other" }] },
     registry,
     async () => other.status,
   ).describe(new Set([keyFrom(orphan)]));
