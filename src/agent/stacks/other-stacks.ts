@@ -119,7 +119,7 @@ export class OtherStacks {
   /**
    * Reads a stack's tip from Git, because one commit may change both stacks before the other's
    * leader has fetched it.
-   * @param cacheKey The tip is read again when this changes.
+   * @param key The tip is read again when this changes.
    */
   async findTip(stack: StackConfig, key: string): Promise<string> {
     const nowMs = this.#setup.ports.clock.now();
@@ -180,7 +180,7 @@ export class OtherStacks {
 
   #describeLive(name: string, { cache, elector, state }: RegisteredStack): LiveState {
     return {
-      // Only a stack that this process leads is waited for until its first observation.
+      // `undefined` makes the planner wait, so it is used only if this process leads the stack.
       rollouts: cache.rollouts ?? (elector.isLeader ? undefined : NONE),
       referring: cache.referring,
       // A suspended stack prunes nothing. Otherwise our plan of it matches its leader's, even in

@@ -12,7 +12,10 @@ import { withSuspension } from "../../core/report/status/suspension.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { readStateObject } from "./store.ts";
 
-/** A fresh read of a stack's stored status and its Lease. @throws {ClusterError} */
+/**
+ * Reads a stack's stored status and its Lease, bypassing the cache. `isInherited` means that a
+ * new leader may not have checked the status yet. @throws {ClusterError}
+ */
 export async function readStoredStatus(
   { agentNamespace, ports, rules }: StackSetup,
   name: string,
