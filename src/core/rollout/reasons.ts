@@ -11,7 +11,7 @@ interface Reason {
   /**
    * What opens the gate:
    * - `progress`: the target's controller, with no action needed.
-   * - `write`: only a write of the target, once the target is at rest. A cycle of such waits is a deadlock.
+   * - `write`: only a write of the target, if it is not rolling out. A cycle of such waits is a deadlock.
    * - `user`: a change by a user, so `sync` stops waiting.
    * - `unknown`: it depends on the cause, so `sync` keeps waiting.
    */
@@ -190,7 +190,10 @@ function runningVersion({ have }: Parameters<Message>[0]): string {
   return isSentence(have) ? have : `it runs ${have}`;
 }
 
-/** An operator takes time to write its first status, so a missing version should not read like an error. */
+/**
+ * Describes an unknown version. An operator takes time to write its first status, so an empty one
+ * is not worded as an error.
+ */
 function unknownVersion(gate: Parameters<Message>[0]): string {
   if (gate.unreportedVersion === undefined)
     return withDetail("the version that it runs is not known")(gate);

@@ -4,7 +4,7 @@ import { type REASONS } from "./reasons.ts";
 /** Why a gate is closed. These codes are stable: logs, metrics and the JSON output use them. */
 export type ReasonCode = keyof typeof REASONS;
 
-/** The origin of a blocker that is about the object itself: `to` is its own id. */
+/** The origin of a blocker whose `to` is the held object itself. */
 export const OWN_ORIGIN = "structure:object";
 
 /** The origin of a blocker that is about another stack: `to` is `Stack/<name>`. */
@@ -31,7 +31,7 @@ export interface Blocker extends ObservedFacts {
   readonly anyVersion?: true;
   /** What was observed: `8.19.2`, `2 of 3 pods updated`. */
   readonly have: string;
-  /** Why Lockstep does not fix the other object itself. */
+  /** Why Lockstep does not fix the target itself. */
   readonly note?: string;
 }
 

@@ -18,10 +18,10 @@ type LoweringWrite = Pick<SkewWrite, "kind" | "self" | "body" | "isRecreate">;
 
 /**
  * The downgrade rule (see `checkSkew`): a write that lowers the target's lowest version is held
- * while a live dependent runs a higher version than the written one.
+ * while a live dependent runs a higher version than the new one.
  *
  * @param write The write of the target.
- * @param end An edge that points to the target, with its dependent.
+ * @param resolvedEdge An edge that points to the target, with its dependent.
  */
 export function checkDependent(
   write: LoweringWrite,
@@ -93,14 +93,17 @@ export function lowersMinVersion(write: LoweringWrite, paths: VersionPaths): boo
   );
 }
 
-/** An edge's `trust` applies only to its target, so dependents use the default. */
+/**
+ * The options for reading a dependent's versions. An edge's `trust` applies only to its target, so
+ * this uses the default.
+ */
 function options(paths: VersionPaths): VersionOptions {
   return { paths, trust: "status" };
 }
 
 /**
- * Compares with the lowest known version. If none is known, any write of a version may be a
- * downgrade.
+ * Whether the new version may be below the object's lowest known one. If none is known, any write
+ * of a version may be a downgrade.
  */
 function mayLower(
   write: LoweringWrite,
@@ -116,7 +119,7 @@ function mayLower(
 }
 
 /**
- * The write leaves the target without a valid version, so it cannot be compared with the
+ * The result for a write that leaves the target without a valid version to compare with the
  * dependent's.
  */
 function unknownTargetGate(
@@ -140,7 +143,9 @@ function isNeverSatisfiable({ write, end, paths, written }: Downgrade): boolean 
   return wanted !== undefined && compareVersions(wanted, written, edge.compare) > 0;
 }
 
-/** A dependent without a declared version does not limit its target's version. */
+/**
+ * Whether the dependent declares a valid version. If not, it does not limit its target's version.
+ */
 function declaresVersion({ endpoint }: ResolvedEdge, paths: VersionPaths): boolean {
   const live = endpoint.rollout?.object ?? endpoint.desired;
   return live !== undefined && parseVersion(declaredVersion(live, paths)) !== undefined;

@@ -30,8 +30,8 @@ import { maxVersionOf, sentVersion, wantedVersion } from "./version-bounds.ts";
  * Checks the gate of one edge before a change of its dependent. Informational edges are always
  * open, and so are `lockstep` edges, which `checkSkew` handles.
  *
- * @param end The edge and its target. The caller must make sure that the rollout status is fresh
- * before it acts on an open gate.
+ * The caller must make sure that the target's rollout status is fresh before it acts on an open
+ * gate.
  */
 export function evaluateGate(end: ResolvedEdge, paths: VersionPaths): GateResult {
   const { edge, endpoint: target } = end;
@@ -53,9 +53,9 @@ export function evaluateGate(end: ResolvedEdge, paths: VersionPaths): GateResult
 }
 
 /**
- * Whether waiting is pointless: the target is a finished Job, or its own downgrade is held until a
- * dependent goes first. The rollout rule has the same exception. It does not apply to a range,
- * which is about the running version.
+ * Whether waiting is pointless: the target is a finished Job, or its downgrade is held until a
+ * dependent is downgraded. The latter does not apply to a range gate, which is about the running
+ * version.
  */
 function canSkipWaiting({ edge, endpoint }: ResolvedEdge): boolean {
   if (endpoint.isDone === true || edge.gate.kind === "range") return endpoint.isDone === true;
@@ -91,8 +91,8 @@ function assessExists(target: EdgeEndpoint): Verdict {
 }
 
 /**
- * Every running version, the live spec's version and any version written in this pass must be in
- * the range.
+ * Checks a semver range gate. Every running version, the live spec's version and any version
+ * written in this pass must be in the range.
  */
 function rangeGate(
   { edge, endpoint: target }: ResolvedEdge,

@@ -15,7 +15,7 @@ import { type VersionStatus } from "../versions/running.ts";
  * The result of checking gates: those that are closed, and those that are open only by an override.
  */
 export interface GateResult {
-  /** At most one for each edge. */
+  /** The closed gates, at most one for each edge. */
   readonly blockers: readonly Blocker[];
   readonly overrides: readonly GateOverride[];
 }
@@ -46,7 +46,7 @@ export interface UnknownVersion {
 }
 
 /**
- * A closed gate to the edge's far endpoint. If that endpoint is stalled, the reason may become
+ * A result with one closed gate to `endpoint`. If that object is stalled, the reason may become
  * `Stalled`.
  */
 export function closedGate(edge: Edge, endpoint: EdgeEndpoint, gate: ClosedGate): GateResult {
@@ -98,7 +98,7 @@ export function findUnreportedVersion({
   return statusLacksVersion ? { detail, facts: { unreportedVersion: "pending" } } : { detail };
 }
 
-/** An unknown version closes the gate, unless the edge has `unknownVersion: allow`. */
+/** The result for an unknown version: closed, unless the edge has `unknownVersion: allow`. */
 export function unknownVersionGate(
   edge: Edge,
   endpoint: EdgeEndpoint,

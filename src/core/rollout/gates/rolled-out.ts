@@ -70,7 +70,8 @@ export function assessReady(endpoint: EdgeEndpoint): Verdict {
     return waiting("TargetNotApplied", "its live spec differs from what was applied");
   }
   const health = endpoint.memos.call(assessHealth, endpoint.rollout);
-  // While the operator lags, its pods are those of the previous spec, whether they are ready or failing.
+  // Until the operator reacts, its pods are those of the previous spec, so their health says
+  // nothing about the new one.
   const dependsOnPods =
     health.kind === "ok" || (health.kind === "failed" && health.cause !== undefined);
   return withRecreation(endpoint, dependsOnPods ? (endpoint.lag ?? health) : health);
@@ -111,8 +112,8 @@ function assessVersions(rollout: RolloutStatus, options: VersionOptions, memos: 
 }
 
 /**
- * Known differences are reported before unknown versions, because only the latter can be
- * overridden.
+ * The verdict for running versions that differ from the declared one. Known differences are
+ * reported before unknown versions, because only the latter can be overridden.
  */
 function assessVersionGap(others: readonly string[], wanted: Version): Verdict {
   const byVersion = parseVersions(others).toSorted((a, b) => compareVersions(a, b, "full"));
@@ -129,7 +130,10 @@ function assessVersionGap(others: readonly string[], wanted: Version): Verdict {
     : waiting("VersionUnknown", `${others[0]} is not a valid version`);
 }
 
-/** Many kinds have a `spec.version` and no field for the running one. If the CRD cannot be read, we expect one. */
+/**
+ * Whether the kind is expected to report its running version. Many kinds have only `spec.version`.
+ * If the CRD cannot be read, the answer is yes.
+ */
 function reportsVersion({ object, facts }: RolloutStatus, { paths }: VersionOptions): boolean {
   if (paths.get(kindKey(idOf(object)))?.running !== undefined) return true;
   const field = versionRuleOf(object, paths).running?.steps[1];

@@ -43,7 +43,7 @@ interface TargetCheck {
  * Applies the upgrade rule and the rollout rule (see `checkSkew`) to one target.
  *
  * @param write The write of the dependent.
- * @param end An edge that starts at the dependent, with its target.
+ * @param resolvedEdge An edge that starts at the dependent, with its target.
  */
 export function checkTarget(write: SkewWrite, end: ResolvedEdge, paths: VersionPaths): GateResult {
   const { edge, endpoint } = end;
@@ -140,8 +140,8 @@ function checkUpgrade(check: TargetCheck): GateResult {
 }
 
 /**
- * A status from an older generation is not trusted: the target may have been downgraded and
- * upgraded since.
+ * Closes the gate if the target's version comes from the status of an older generation, because it
+ * may have been downgraded since.
  */
 function observedGate({ end, written, paths }: TargetCheck): GateResult {
   const { edge, endpoint } = end;
@@ -156,8 +156,8 @@ function observedGate({ end, written, paths }: TargetCheck): GateResult {
 }
 
 /**
- * A version known to be too low is reported even if others are unknown, because only unknown
- * versions can be overridden.
+ * The result when the target's lowest version is unknown. A version known to be too low is reported
+ * first, because only unknown versions can be overridden.
  */
 function unknownMinVersionGate(
   { end, written, paths }: TargetCheck,
@@ -228,8 +228,8 @@ function mergeOverrides(upgrade: GateResult, rollout: GateResult): GateResult {
 type Direction = "raises" | "keeps" | "lowers";
 
 /**
- * Compares the written version with the highest that the dependent certainly runs. If none is
- * known, the write counts as an upgrade. A write without a version never does.
+ * Compares the new version with the highest that the dependent certainly runs. If none is known,
+ * the write counts as an upgrade. A write without a version never does.
  */
 function findDirection(
   write: SkewWrite,

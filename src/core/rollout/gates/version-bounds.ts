@@ -50,7 +50,9 @@ export function maxVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): V
   return findUnknownBound(versions) ?? boundOf(textsOf(endpoint, options), highestOf);
 }
 
-/** The versions that an object is known to have. There may be others. */
+/**
+ * The valid versions among those that an object is known to run or declare. It may also run others.
+ */
 export function knownVersions(endpoint: EdgeEndpoint, options: VersionOptions): readonly Version[] {
   return parseVersions(textsOf(endpoint, options));
 }
@@ -82,8 +84,8 @@ function textsOf(endpoint: EdgeEndpoint, options: VersionOptions): readonly stri
 }
 
 /**
- * If the status reports only the lowest version, the highest is known only once the rollout has
- * ended.
+ * Whether the object is healthy and reports only its declared version. A status shows only the
+ * lowest version, so the highest is unknown until then.
  */
 function isSettled(
   { rollout, memos }: EdgeEndpoint,

@@ -20,11 +20,11 @@ export interface ConfigSourceRead {
 export interface ConfigSourceView {
   /** `undefined` if the digest keys are unavailable, so that changes cannot be detected. */
   readonly keys: ContentKeys | undefined;
-  /** Why `keys` is unavailable. It is empty otherwise. */
+  /** Why `keys` is unavailable, or empty. */
   readonly reason: string;
   /** The watched objects. */
   readonly followed: ReadonlyMap<ObjectKey, JsonObject>;
-  /** The error of each list by `listKey`. It is empty for a list that succeeded. */
+  /** The error of each LIST request by `listKey`, or empty if it succeeded. */
   readonly lists: ReadonlyMap<string, string>;
   /** The objects that were read individually. */
   readonly read: ReadonlyMap<ObjectKey, ConfigSourceRead>;

@@ -38,7 +38,9 @@ export interface VersionStatus {
   readonly running: readonly string[];
   /** The versions of all live pods and of the live spec. Sorted and unique. */
   readonly all: readonly string[];
-  /** What should report a version but does not: pod names, or `status`. */
+  /**
+   * The names of pods that should report a version but do not, or `status` if the status does not.
+   */
   readonly unknown: readonly string[];
   /** Set if `unknown` names the status and not pods. */
   readonly statusLacksVersion?: true;
@@ -144,7 +146,8 @@ function isBehind(reported: string | undefined, podTexts: readonly string[]): bo
 }
 
 /**
- * A pod must have its version where its template does. Another location would not be comparable.
+ * Whether a pod has no version at the location that its template uses. Another location would not
+ * be comparable.
  */
 function lacksVersion(pod: JsonObject, location: VersionLocation | undefined): boolean {
   return location !== undefined && versionAt(pod, location) === undefined;
@@ -203,7 +206,10 @@ function locationsOf(pod: JsonObject, names: ReadonlySet<string>): readonly Vers
     .map((container) => ({ kind: "image", container }));
 }
 
-/** Without the registry and path, which a mirroring webhook may rewrite. */
+/**
+ * An image's name without its registry, path and tag. A mirroring webhook may rewrite the first
+ * two.
+ */
 function imageName(image: string): string | undefined {
   return image.slice(image.lastIndexOf("/") + 1).split(/[:@]/)[0];
 }
