@@ -10,8 +10,8 @@ import { type Request, type StreamingResponse, startServer } from "./http/server
 import { renderDocument } from "./views/document.ts";
 
 /**
- * Allows only the page's own files: no inline scripts or styles, no framing and no HTML from
- * strings. This keeps text harmless even if escaping fails.
+ * Security headers that allow only the page's own files: no inline scripts or styles, no framing
+ * and no HTML from strings. They keep text harmless even if escaping fails.
  */
 const PAGE_HEADERS = {
   "Content-Security-Policy": [
@@ -33,9 +33,9 @@ const PAGE_HEADERS = {
 
 export interface PageOptions {
   readonly view: LiveView;
-  /** By path. */
+  /** The static files, by URL path. */
   readonly assets: ReadonlyMap<string, PageAsset>;
-  /** Epoch milliseconds. */
+  /** Returns the time in epoch milliseconds. */
   readonly now: () => number;
   readonly timing?: Partial<HubTiming>;
 }
@@ -152,7 +152,8 @@ interface PageAsset {
 }
 
 /**
- * These paths resolve the same from `src` and from `dist`. Scripts are always the compiled ones.
+ * The folders of the static files. These URLs resolve the same from `src` and from `dist`. Scripts
+ * are always the compiled ones.
  */
 const STYLE_ROOT = new URL("../../src/web/page/", import.meta.url);
 const SCRIPT_ROOT = new URL("../../dist/", import.meta.url);

@@ -40,7 +40,7 @@ export async function serveAgent(
 }
 
 interface Probes {
-  /** Loops that have made no progress for longer than all their time-outs. */
+  /** Returns the loops that have made no progress for longer than all their timeouts. */
   readonly findStuck: () => readonly string[];
   /**
    * True once the configuration is loaded, the cluster is reachable and every stack has had its

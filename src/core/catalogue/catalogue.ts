@@ -36,7 +36,10 @@ import { CERT_MANAGER } from "./security/cert-manager.ts";
 import { EXTERNAL_SECRETS } from "./security/external-secrets.ts";
 import { SEALED_SECRETS } from "./security/sealed-secrets.ts";
 
-/** The built-in integrations. Each feature compiles its own section, and lets a stack's configuration override it. */
+/**
+ * The built-in integrations. Each feature (health, ownership and so on) reads its own section,
+ * which a stack's configuration can override.
+ */
 export const CATALOGUE: readonly Integration[] = [
   APICAST,
   ARGO_CD,

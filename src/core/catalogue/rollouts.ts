@@ -4,7 +4,10 @@ import { kindKey } from "../model/object/object-id.ts";
 
 /** Facts about an operator's rollouts that owner references and its status do not reveal. */
 interface RolloutFacts {
-  /** The field of `spec` that names the workload whose pod template it copies. By default `workloadRef`. */
+  /**
+   * The field of `spec` that names the workload whose pod template the operator copies. Defaults to
+   * `workloadRef`.
+   */
   readonly templateRef?: string;
   /** The suffix that the operator appends to ConfigMap and Secret names in the copied template. */
   readonly copySuffix?: string;
@@ -19,7 +22,7 @@ interface RolloutFacts {
   readonly pause?: { readonly when: string; readonly message: string };
 }
 
-/** By `Kind.group`. */
+/** Rollout facts by `Kind.group`. */
 const ROLLOUT_FACTS: ReadonlyMap<string, RolloutFacts> = new Map<string, RolloutFacts>([
   [
     // https://github.com/argoproj/argo-rollouts/blob/HEAD/pkg/apis/rollouts/v1alpha1/types.go

@@ -46,12 +46,12 @@ interface NormalisedStackKeys {
   readonly remotes: RemoteSettings;
   readonly helm: HelmSettings;
   readonly promote?: PromoteConfig | undefined;
-  /** Impersonated in every request for the stack's objects. */
+  /** The service account to impersonate in every request for the stack's objects. */
   readonly serviceAccount?: { readonly namespace: string; readonly name: string } | undefined;
   readonly gates: Without<WrittenStack["gates"], "progressDeadline"> & {
     readonly progressDeadlineMs: number;
   };
-  /** Includes the entries of `secrets.references`. */
+  /** The stack's associations, including those derived from `secrets.references`. */
   readonly associations: readonly Association[];
   readonly external: Without<WrittenStack["external"], "poll"> & { readonly pollMs: number };
   readonly prune: {
@@ -80,11 +80,14 @@ export interface SourceConfig
 export interface PromoteConfig {
   readonly branch: string;
   readonly afterMs: number;
-  /** The branch of the pull request. Without one, `branch` is pushed to directly. */
+  /**
+   * The head branch of the promotion pull request. If `undefined`, Lockstep pushes directly to
+   * `branch`.
+   */
   readonly head: string | undefined;
 }
 
-/** In `branch`, `{cluster}` and `{stack}` are already filled in. */
+/** The `reports` section. In `branch`, `{cluster}` and `{stack}` are already filled in. */
 interface ReportsConfig
   extends Without<WrittenStack["reports"], "every" | "offer" | "pullRequest"> {
   readonly everyMs: number;

@@ -10,10 +10,13 @@ export interface Hook {
   readonly phase: "pre" | "sync" | "post";
   readonly occasions: readonly HookOperation[];
   readonly weight: number;
-  /** A task runs to completion. Any other hook is a support object, such as a ServiceAccount. */
+  /**
+   * Whether it runs to completion, like a Job. Any other hook is a support object, such as a
+   * ServiceAccount.
+   */
   readonly isTask: boolean;
   readonly deleteWhen: { readonly complete: boolean; readonly failed: boolean };
-  /** The object's key in Git, if the hook was renamed. */
+  /** The object's key in Git, if Lockstep gave the hook another name. */
   readonly writtenAs?: ObjectKey;
 }
 
@@ -25,7 +28,7 @@ const WAVE = "argocd.argoproj.io/sync-wave";
 export const TASK_KINDS: ReadonlySet<string> = new Set(["Job.batch", "Pod"]);
 
 /**
- * The events of each phase, in lower case.
+ * The hook events that select each phase, in lower case.
  *
  * @see https://helm.sh/docs/topics/charts_hooks/
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/sync-waves/
@@ -91,7 +94,10 @@ export function describeExclusion(body: JsonObject): string {
   return `${subject} is not applied: "${key}: ${annotationOf(body, key)}" is not part of a sync`;
 }
 
-/** The events that the object names. Helm 2's `crd-install` marks an ordinary object. */
+/**
+ * The events in the object's hook annotation, except Helm 2's `crd-install`, which marks an
+ * ordinary object.
+ */
 export function eventsOf(body: JsonObject): readonly string[] {
   return wordsOf(body, hookKeyOf(body)).filter((event) => event !== "crd-install");
 }

@@ -9,9 +9,15 @@ export interface SourceFile {
   /** Path from the repository's root, `/` between folders. */
   readonly path: string;
   readonly text: string;
-  /** A program produced the text, so its lines are not those of `path` and it cannot be edited in Git. */
+  /**
+   * The text is renderer output, so its line numbers are not those of `path` and it cannot be
+   * edited in Git.
+   */
   readonly isBuilt?: boolean;
-  /** A key that is repeated with another value is a warning, not an error, and the last one wins. */
+  /**
+   * If true, a repeated key with a different value is a warning instead of an error, and the last
+   * value wins.
+   */
   readonly allowsRepeatedKeys?: boolean;
 }
 
@@ -31,19 +37,19 @@ export function formatLocation({ file, line, column, object }: ManifestLocation)
   return object === undefined ? `${file}:${line}:${column}` : `${file} (${object})`;
 }
 
-/** For messages that name the object themselves. */
+/** Formats a location without the object's name, for messages that already name the object. */
 export function fileAndLine({ file, line, object }: ManifestLocation): string {
   return object === undefined ? `${file}:${line}` : file;
 }
 
-/** What is known about a manifest that depends on a chart, variables or a decryption key. */
+/** Extra facts about a manifest that depends on a chart, variables or a decryption key. */
 interface Rendering {
   readonly generated: readonly GeneratedField[];
-  /** It holds decrypted values or variables from Secrets. */
+  /** Whether it holds decrypted values or variables from Secrets. */
   readonly isSensitive: boolean;
   /** The fields that variables were substituted into. */
   readonly substituted?: readonly (readonly Step[])[];
-  /** A program produced it, so its file does not hold it as text. */
+  /** Whether it is renderer output, and so does not appear as text in its file. */
   readonly isBuilt?: boolean;
 }
 
@@ -52,15 +58,18 @@ export interface Manifest {
   readonly id: ObjectId;
   readonly apiVersion: string;
   /**
-   * As written, minus the stripped fields, with `metadata.namespace` filled in for namespaced
-   * kinds.
+   * The object as written, without the fields that `stripManifest` removes. `metadata.namespace` is
+   * filled in for namespaced kinds.
    */
   readonly body: JsonObject;
   readonly location: ManifestLocation;
   readonly hook?: Hook;
   /** Absent when the commit alone determines the manifest. */
   readonly rendering?: Rendering;
-  /** Set with `rendering`: identifies the content. It is the same for every render, and reveals no secret. */
+  /**
+   * Identifies the content, if `rendering` is set. It is the same for every render, and reveals no
+   * secret.
+   */
   readonly digest?: string;
 }
 
@@ -76,7 +85,10 @@ export interface Warning {
 export interface SkippedInput {
   /** Its path, with the line and column of the first error if it does not parse. */
   readonly where: string;
-  /** Why it was not understood, which holds pruning; `null` when it is known to define no object. */
+  /**
+   * Why it could not be read, in which case it holds pruning. `null` if it certainly defines no
+   * object.
+   */
   readonly fault: string | null;
 }
 

@@ -18,10 +18,12 @@ import {
   markdownTable,
 } from "./messages/markdown.ts";
 
-/** Forges render longer tables and lists slowly. */
+/** The most rows in a table or list. Forges render longer ones slowly. */
 const ROWS_MAX = 200;
 /**
- * GitHub shows no diff of a file over 500 KB, and GitLab no file over 1 MB.
+ * The size limit of the report. GitHub shows no diff of a file over 500 KB, and GitLab no file over
+ * 1 MB.
+ *
  * @see https://docs.github.com/en/repositories/creating-and-managing-repositories/repository-limits
  */
 const BYTES_MAX = 400_000;
@@ -71,7 +73,7 @@ function summaryOf(report: DriftReport): string {
   return `${describeSyncState(report)}${since}  \nCompared with ${revision}; ${countAll(report, "held")} held, ${countAll(report, "ignored")} ignored.`;
 }
 
-/** Includes the items that the report omits. */
+/** Counts a list's items, including those that the report omits. */
 function countAll(report: DriftReport, list: "held" | "ignored"): number {
   return report[list].length + (report.omitted?.[list] ?? 0);
 }
@@ -96,7 +98,10 @@ function originText({ entries }: DriftReport): string {
   return `; on ${countText(objects, "object")}, by ${[...named, ...rest].join(", ")}`;
 }
 
-/** Reverted drift no longer differs from Git, but a held object still does. */
+/**
+ * States whether the cluster matches Git. Reverted drift no longer differs from Git, but a held
+ * object still does.
+ */
 function describeSyncState(report: DriftReport): string {
   const { drift, entries } = report;
   if (drift === "none") return "The cluster does not differ from Git.";
@@ -137,7 +142,7 @@ function reportSections(report: DriftReport): readonly ReportSection[] {
   ];
 }
 
-/** Open drift comes first, because only that needs action. */
+/** The table of drift entries. Open drift comes first, because only it needs action. */
 function entriesTable(entries: DriftReport["entries"]): MarkdownTable {
   // The sort is stable, so ties keep the report's order.
   const sorted = entries.toSorted(compareRank);
@@ -171,7 +176,7 @@ function ignoredTable(ignored: readonly DriftStatus[]): MarkdownTable {
   return { columns: DRIFT_COLUMNS, rows: ignored.map((drift) => markdownRow(driftCells(drift))) };
 }
 
-/** Cells wrap, but a table with more columns would be wider than the forge's page. */
+/** The columns of a drift table. More would make it wider than the forge's page. */
 const DRIFT_COLUMNS = ["Difference: Git → cluster", "Who, when"];
 
 function driftCells(drift: DriftStatus): readonly string[] {
@@ -190,20 +195,28 @@ function fieldText(path: string): string {
   return path === "" ? "the whole object" : markdownCode(readablePath(path));
 }
 
-/** For a missing object, the desired value would be the whole manifest. */
+/**
+ * Formats the desired value. For a missing object it shows `present` instead of the whole manifest.
+ */
 function desiredValueText({ class: driftClass, path, desired }: DriftStatus): string {
   if (driftClass === "missing") return "present";
   return isSetByAgent(path) ? `${codeOfValue(desired)} (set by Lockstep)` : codeOfValue(desired);
 }
 
-/** The cluster records no time for a removal, so the time at which the agent saw it is shown. */
+/**
+ * Formats the time of a drift. If the cluster recorded none, as for a removal, it shows when the
+ * agent saw the drift.
+ */
 function whenText(drift: DriftStatus): string {
   const when = findDriftTime(drift);
   if (when === undefined) return "time unknown";
   return when.kind === "seen" ? `seen ${markdownCode(when.time)}` : markdownCode(when.time);
 }
 
-/** Manager names, paths and `left` all contain untrusted text, so each goes into a code span. */
+/**
+ * Formats a fight. Manager names, paths and the reason in `left` are untrusted, so each goes into a
+ * code span.
+ */
 function fightLine(fight: FightStatus): string {
   const { id, path, managers, count, first, last, left } = fight;
   const who = managers.length === 0 ? "somebody" : managers.map(markdownCode).join(", ");
@@ -259,7 +272,7 @@ function heldTable(held: readonly HeldObject[]): MarkdownTable {
   return { columns: ["Tier", "Object", "Waits for (gate)", "Reason", "Since"], rows };
 }
 
-/** All members of a deadlock have the same message. */
+/** Lists each deadlock once. All of its members have the same message. */
 function deadlockLines(held: readonly HeldObject[]): readonly string[] {
   const messages = new Set(held.flatMap(({ deadlock }) => deadlock ?? []));
   return [...messages].map((message) => `- ${markdownSentence(message)}`);

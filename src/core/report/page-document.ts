@@ -4,7 +4,7 @@ import type { GraphDocument } from "../rollout/graph/document.ts";
 import type { StackStatus } from "./documents/status-document.ts";
 
 /**
- * The data of the web page: the status, and what only a running agent knows. It is already
+ * The data of the web page: the status, plus details that only a running agent has. It is already
  * redacted.
  */
 export interface PageDocument {

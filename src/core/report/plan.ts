@@ -46,7 +46,10 @@ export type ReportDecision =
   | {
       readonly kind: "wait";
       readonly untilMs: number;
-      /** True if the queue has unreported drift. Otherwise only the closing commit is pending. */
+      /**
+       * True if the queue has unreported drift. Otherwise only the commit that reports "no drift"
+       * is pending.
+       */
       readonly hasChanges: boolean;
       readonly queue: ReportQueue;
     }
@@ -56,23 +59,24 @@ export type ReportDecision =
       readonly message: string;
       /** The next call's `previous`, once it is committed. */
       readonly report: DriftReport;
-      /** Keep this until the commit succeeds, so that a failure loses nothing. */
+      /** The queue to keep until the commit succeeds, so that a failure loses nothing. */
       readonly queue: ReportQueue;
     };
 
 /**
- * Mermaid renders at most 500 edges, and forges at most 50,000 characters. A diagram is unreadable
- * well before that.
+ * Size limits for the diagram. Mermaid renders at most 500 edges, and forges at most 50,000
+ * characters, but a diagram is unreadable well before that.
  */
 const DIAGRAM_MAX = { nodes: 200, edges: 400, characters: 50_000 };
 
 /**
- * Decides when to commit a report: at once for the first change, then at most once per `everyMs`.
+ * Decides when to commit a report: immediately for the first change, then at most once per
+ * `everyMs`. A change is an entry that the previous report does not have in the same state. Held
+ * objects, the graph and ignored differences never trigger a commit.
  *
- * A change is an entry that the previous report does not have in the same state. Held objects, the
- * graph and ignored differences never trigger a commit. Once no drift was found for `everyMs`, a
- * last commit closes the report, as does any commit that finds the cluster clean. A fight over one
- * value therefore makes two commits, at its start and at its end.
+ * After `everyMs` without drift, a closing commit reports "no drift", as does any commit that finds
+ * the cluster clean. A fight over one value therefore causes two commits, at its start and at its
+ * end.
  */
 export function planReport(input: ReportInput): ReportDecision {
   const queue =
@@ -259,7 +263,10 @@ function entryText({ id, path, manager }: ReportEntry): string {
   return `${commitText(id)}${place} by ${manager === "" ? "unknown" : commitText(manager)}`;
 }
 
-/** The JSON report must be small enough to read in one request to a forge. */
+/**
+ * The size limit for all entries. The JSON report must be small enough to read in one request to a
+ * forge.
+ */
 const ENTRIES_BYTES_MAX = 2 * 1024 * 1024;
 
 interface ChosenEntries {
@@ -302,13 +309,16 @@ function entryOf(drift: DriftStatus, state: "open" | "gone"): ReportEntry {
   return { ...drift, state: drift.action === "reverted" ? "reverted" : state };
 }
 
-/** Times are not compared, so drift that recurs is reported once. */
+/**
+ * Whether the previous report lacks the entry in this state. Times are not compared, so recurring
+ * drift is reported once.
+ */
 function isUnreported(entry: ReportEntry, listed: ReadonlyMap<string, ReportEntry>): boolean {
   const before = listed.get(driftIdentity(entry));
   return before === undefined || before.state !== entry.state || before.action !== entry.action;
 }
 
-/** The last entry with each identity wins. */
+/** Indexes entries by drift identity. The last entry with each identity wins. */
 function byIdentity(entries: readonly ReportEntry[]): ReadonlyMap<string, ReportEntry> {
   return new Map(entries.map((entry) => [driftIdentity(entry), entry] as const));
 }

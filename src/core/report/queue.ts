@@ -16,7 +16,7 @@ export interface ReportQueue {
    * `REPORT_ENTRIES_MAX`.
    */
   readonly passed: readonly DriftStatus[];
-  /** How many entries were dropped from `passed` to keep that limit. */
+  /** How many ended drifts were dropped to keep that limit. */
   readonly dropped: number;
   /** The differences that a rule ignored in the last pass. */
   readonly ignored: readonly DriftStatus[];
@@ -35,7 +35,9 @@ export const EMPTY_QUEUE: ReportQueue = {
 /** The most entries in one report. */
 export const REPORT_ENTRIES_MAX = 1000;
 
-/** Records the drift of a pass. Drift that is no longer present moves to `passed`. */
+/**
+ * Records the drift of a pass. Drift that is no longer present moves to the list of ended drift.
+ */
 export function enqueueDrift(
   queue: ReportQueue,
   scan: { readonly drifts: readonly DriftStatus[]; readonly nowMs: number },
@@ -78,7 +80,9 @@ export function forgetCommitted(queue: ReportQueue, committed: ReportQueue): Rep
   };
 }
 
-/** The size limit in the state ConfigMap, in UTF-16 units. The newest entries are kept. */
+/**
+ * The size limit of the queue in the state ConfigMap, in UTF-16 units. The newest entries are kept.
+ */
 const TEXT_MAX = 100_000;
 
 /**

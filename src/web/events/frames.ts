@@ -3,9 +3,9 @@ import type { PageDocument } from "../../core/report/page-document.ts";
 import type { PageChild, PageNode } from "../html/node.ts";
 import { renderPage, summarizePage } from "../views/page.ts";
 
-/** The page at one moment. */
+/** One rendering of the page. */
 export interface Frame {
-  /** Unique, even across restarts of the agent. */
+  /** An id that is unique even across restarts of the agent. */
   readonly id: string;
   readonly title: string;
   readonly document: PageDocument;

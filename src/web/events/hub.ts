@@ -6,7 +6,7 @@ import { type Frame, type FrameSeries, shrinkFrame } from "./frames.ts";
 const TIMING = {
   /** Changes within this time are sent as one frame. */
   coalesceMs: 250,
-  /** A client that receives nothing for longer assumes that the connection is lost. */
+  /** The interval between heartbeats. Clients treat a longer silence as a lost connection. */
   heartbeatMs: 10_000,
   streamLifetimeMs: 15 * 60_000,
   readersMax: 20,
@@ -19,9 +19,12 @@ export type HubTiming = { readonly [Key in keyof typeof TIMING]: number };
 
 interface HubOptions {
   readonly series: FrameSeries;
-  /** Calls back when the page may have changed. @returns the stop function. */
+  /**
+   * Registers a callback for when the page may have changed, and returns a function that
+   * unregisters it.
+   */
   readonly watch: (onChange: () => void) => () => void;
-  /** Epoch milliseconds. */
+  /** Returns the time in epoch milliseconds. */
   readonly now: () => number;
   readonly timing: Partial<HubTiming>;
 }
@@ -37,7 +40,7 @@ export class EventHub {
   #frameTimer: NodeJS.Timeout | undefined;
   #heartbeatTimer: NodeJS.Timeout | undefined;
   #isStale = false;
-  /** How long the last frame took, in milliseconds. */
+  /** How long the last frame took to render and send, in milliseconds. */
   #costMs = 0;
 
   constructor({ series, watch, now, timing }: HubOptions) {
@@ -128,7 +131,7 @@ export class EventHub {
   }
 }
 
-/** Serializes lazily, when the first client needs each form. */
+/** Prepares both forms of a frame's event. Each is serialized only when a client first needs it. */
 function frameEvents(frame: Frame, before: Frame | undefined, nowMs: number): FrameEvents {
   const whole = once(() => frameEvent(frame, frame.main, nowMs));
   const shrunk = once(() => {
@@ -172,8 +175,8 @@ interface EventReader {
 interface ReaderOptions {
   readonly body: Writable;
   /**
-   * When the stream ends, in epoch milliseconds. Live clients reconnect, and clients that vanished
-   * are dropped.
+   * When the stream ends, in epoch milliseconds. Active clients reconnect, so this drops dead
+   * connections.
    */
   readonly endsAtMs: number;
   /** The frame that the client already has. */

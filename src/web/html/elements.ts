@@ -51,7 +51,7 @@ export function entryElement(
   return element("li", { id, "data-tone": tone }, icon(drawing), text);
 }
 
-/** The small print of an entry. */
+/** The line of secondary details below an entry. */
 export function entryFacts(...facts: readonly Content[]): PageNode {
   return element("p", { class: "entry-facts" }, spaced(...facts));
 }

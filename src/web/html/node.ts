@@ -26,8 +26,8 @@ const TEXT_MAX = 300;
 const ATTRIBUTE_MAX = 4000;
 
 /**
- * Creates a node. All nodes must come from here, because it truncates text and escapes invisible
- * and bidirectional characters.
+ * Creates a node. Always use this function, because it truncates text and escapes invisible and
+ * bidirectional characters.
  *
  * @param attributes Those that are `undefined` are left out.
  */

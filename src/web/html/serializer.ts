@@ -4,7 +4,10 @@ import type { PageChild, PageNode } from "./node.ts";
 /** Elements without content and end tag. @see https://html.spec.whatwg.org/multipage/syntax.html#void-elements */
 const VOID_TAGS: ReadonlySet<string> = new Set(["img", "input", "link", "meta", "wbr"]);
 
-/** A node as HTML. Texts and attributes are escaped; ages are written as of `nowMs`. */
+/**
+ * Renders a node as HTML, with text and attributes escaped. Elements with `data-age` show their age
+ * as of `nowMs`.
+ */
 export function renderHtml(node: PageNode, nowMs: number): string {
   const attributes = Object.entries(node.attributes)
     .map(([name, value]) => (value === "" ? ` ${name}` : ` ${name}="${escapeHtml(value)}"`))

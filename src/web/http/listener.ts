@@ -6,7 +6,7 @@ import { ListenError, type ListenErrorCode } from "../../core/model/base/errors.
 
 export interface ListenerOptions {
   readonly listen: Listen;
-  /** The key of the config that sets the address, for messages: `agent.page`. */
+  /** The configuration key that sets the address, for error messages: `agent.page`. */
   readonly key: string;
   readonly connectionsMax?: number;
   /** The time limit for receiving a whole request. */
@@ -100,7 +100,7 @@ function portOf(address: AddressInfo | string | null): number {
  * new one is closed.
  */
 function limitConnections(server: Server, connectionsMax: number): void {
-  /** Oldest first. */
+  /** The sockets that have not sent a complete request yet, oldest first. */
   const waiting = new Set<Socket>();
   /** The number of unanswered requests per socket. A client may pipeline several. */
   const inFlight = new WeakMap<Socket, number>();

@@ -3,7 +3,10 @@ import type { Writable } from "node:stream";
 import { type ListenerOptions, type RunningServer, startListener } from "./listener.ts";
 import { COMMON_HEADERS, type HttpResponse, textResponse, writeHead } from "./response.ts";
 
-/** `open` receives the body stream after the headers are sent, and must end or destroy it. */
+/**
+ * A response with a streamed body. `open` receives the stream after the headers are sent, and must
+ * end or destroy it.
+ */
 export interface StreamingResponse {
   readonly contentType: string;
   readonly headers?: Readonly<Record<string, string>>;
@@ -42,7 +45,7 @@ async function respond(
     ? await handle(readRequest(request))
     : {
         ...textResponse(405, "Method not allowed. Use GET or HEAD."),
-        // The body of a refused request is not read.
+        // Close the connection, because the request's body is not read.
         headers: { Allow: "GET, HEAD", Connection: "close" },
       };
   const isHead = request.method === "HEAD";

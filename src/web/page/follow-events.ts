@@ -18,13 +18,12 @@ export interface EventOptions {
 }
 
 /**
- * The server sends a heartbeat every ten seconds, so this much silence means that the connection is
- * lost.
+ * How long a silence counts as a lost connection. The server sends a heartbeat every ten seconds.
  */
 const SILENCE_MS = 25_000;
 /** An interruption shorter than this is not shown. */
 const RECONNECT_GRACE_MS = 3_000;
-/** `EventSource` does not reconnect after an HTTP error, so we do after this delay. */
+/** The delay before reconnecting after an HTTP error, which `EventSource` does not retry. */
 const RETRY_MS = 5_000;
 
 /**
@@ -80,7 +79,10 @@ export function watchEvents({ knownId, connection, onFrame, onBeat }: EventOptio
   });
 }
 
-/** Writes only on a change, because screen readers announce every write to a live region. */
+/**
+ * Shows the connection state. It writes only on a change, because screen readers announce every
+ * write to a live region.
+ */
 function showConnection(
   connection: HTMLElement,
   next: { readonly state: "live" | "lost"; readonly text: string },

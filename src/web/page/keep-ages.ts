@@ -1,6 +1,6 @@
 import { durationText } from "../../core/model/base/text.ts";
 
-/** Ages are in whole seconds. */
+/** The update interval. Ages are shown in whole seconds. */
 const TICK_MS = 1000;
 
 /** Updates the text of the `time` elements that show an age. */

@@ -3,7 +3,7 @@ import type { KeptNode, PageChild, PageNode } from "../html/node.ts";
 const SVG = "http://www.w3.org/2000/svg";
 const SVG_TAGS: ReadonlySet<string> = new Set(["svg", "use", "symbol", "path", "rect"]);
 
-/** The user or the script controls these attributes. The server sets only their initial values. */
+/** Attributes that the user or the script controls. The server sets only their initial values. */
 const USER_ATTRIBUTES: ReadonlySet<string> = new Set(["open", "checked"]);
 const SCRIPT_ATTRIBUTE = "data-script";
 
@@ -39,7 +39,7 @@ function patchAttributes(target: Element, wanted: PageNode["attributes"]): void 
   }
 }
 
-/** Matches children by id, or else by position. */
+/** Patches an element's children, matching them by id, or else by position. */
 function patchChildren(target: Element, children: readonly PageChild[]): void {
   removeOthers(target, children);
   let cursor = target.firstChild;
@@ -99,7 +99,9 @@ function patchChild(found: ChildNode, child: PageChild): void {
   }
 }
 
-/** Moving keeps focus and scroll position where the browser can do that. */
+/**
+ * Inserts or moves a node. `moveBefore`, where the browser has it, keeps focus and scroll position.
+ */
 function placeBefore(target: Element, node: ChildNode, cursor: ChildNode | null): void {
   if (node.parentNode === target && typeof target.moveBefore === "function") {
     target.moveBefore(node, cursor);

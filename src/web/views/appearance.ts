@@ -30,7 +30,10 @@ export function phasesOf(group: ObjectGroup): string {
     .join(", ");
 }
 
-/** An object with a blocker is shown as held, even if it does not exist in the cluster yet. */
+/**
+ * How an object is displayed. One with a blocker is shown as held, even if it does not exist in the
+ * cluster yet.
+ */
 export function appearanceOf({ phase, blockers }: ObjectStatus): Appearance {
   const appearance = APPEARANCES[phase];
   const isHeld = blockers.length > 0 && appearance.group !== "stalled";

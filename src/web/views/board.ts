@@ -9,7 +9,7 @@ import { appearanceOf, type ObjectGroup, phasesOf } from "./appearance.ts";
 import { renderCard } from "./card.ts";
 import type { StackContext } from "./stack-context.ts";
 
-/** With more ready objects than this, the page hides them at first. */
+/** If there are more ready objects than this, the page initially hides them. */
 const READY_MAX = 60;
 
 const GROUPS: readonly {
@@ -94,7 +94,7 @@ function renderSwitches(name: string, objects: readonly ObjectStatus[]): PageNod
   );
 }
 
-/** The filter needs the script, and is hidden until that runs. */
+/** Renders the search box. It needs the script, and is hidden until the script runs. */
 function renderFilter(name: string): PageNode {
   return element(
     "div",
@@ -146,7 +146,8 @@ function renderTier(
 }
 
 /**
- * Uses SVG attributes for the widths, because the Content-Security-Policy forbids inline styles.
+ * Renders a tier's progress bar. Widths are SVG attributes, because the Content-Security-Policy
+ * forbids inline styles.
  */
 function renderBar(members: readonly ObjectStatus[]): PageNode {
   const memberGroups = members.map((each) => appearanceOf(each).group);

@@ -68,7 +68,7 @@ export function renderCard(object: ObjectStatus, context: StackContext): PageNod
   );
 }
 
-/** An id that does not parse is used as the name. */
+/** Splits an object id for display. An id that does not parse is used as the name. */
 function partsOf(
   id: string,
   context: StackContext,
@@ -79,7 +79,7 @@ function partsOf(
   return { kind, name: parsed.name, namespace: parsed.namespace };
 }
 
-/** The cards that the script draws lines to. */
+/** The ids of the cards that the script draws lines to, separated by spaces. */
 function targetsText({ id, blockers }: ObjectStatus, context: StackContext): string | undefined {
   const ids = [...context.targetsOf(id), ...blockers.map(({ to }) => ({ id: to }))];
   const cards = new Set(ids.flatMap((each) => context.cardOf(each.id) ?? []));
@@ -135,7 +135,7 @@ function moreNote(count: number, what: string): readonly PageNode[] {
   return count <= 0 ? [] : [note("alert", "quiet", `and ${count} more ${what}`)];
 }
 
-/** Small print after a sentence, its parts separated. */
+/** Secondary details after a sentence, separated by dots. */
 function aside(parts: readonly Content[]): Content {
   if (parts.length === 0) return undefined;
   return [" ", element("small", {}, separated(" · ", parts))];
@@ -170,7 +170,7 @@ function term(name: string, ...content: readonly Content[]): Content {
   return [element("dt", {}, name), element("dd", {}, content)];
 }
 
-/** A list with small print needs the whole width. */
+/** A full-width entry of the details list, which shows edges with their gate and origin. */
 function edgeTerm(name: string, edges: readonly EdgeView[], context: StackContext): Content {
   if (edges.length === 0) return term(name, "nothing");
   const items = edges

@@ -5,7 +5,10 @@ import { element, type PageNode } from "../html/node.ts";
 import { renderHtml } from "../html/serializer.ts";
 import { summarizePage } from "./page.ts";
 
-/** The whole page as HTML: complete without scripts; the script keeps its main element current. */
+/**
+ * Renders the whole page as HTML. It works without JavaScript; the script only keeps the main
+ * element current.
+ */
 export function renderDocument(
   document: PageDocument,
   frame: { readonly id: string; readonly main: PageNode; readonly nowMs: number },

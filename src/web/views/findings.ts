@@ -27,7 +27,7 @@ import { objectLink, type StackContext } from "./stack-context.ts";
 /** The most entries that one list shows. `/status.json` has all of them. */
 const ENTRIES_MAX = 200;
 
-/** Older reverted drift is collapsed. */
+/** The most reverted drifts that are shown expanded. Older ones are collapsed. */
 const REVERTED_MAX = 5;
 
 /** The most restarts that are shown, and the most workloads that each one names. */
@@ -101,7 +101,7 @@ function renderDrifts(context: StackContext): PageNode | undefined {
 
 interface FindingList {
   readonly entries: readonly PageNode[];
-  /** The text for an empty list. Without it, an empty list is omitted. */
+  /** The text for an empty list. If absent, an empty list is omitted. */
   readonly none?: string;
   /** Further entries, collapsed at first. */
   readonly folded?: readonly PageNode[];
@@ -171,7 +171,7 @@ function renderDrift(drift: DriftStatus, context: StackContext): PageNode {
   );
 }
 
-/** Falls back to the time at which the agent saw the drift. */
+/** Shows when the cluster recorded the drift, or else when the agent saw it. */
 function whenElement(drift: DriftStatus): Content {
   const when = findDriftTime(drift);
   if (when === undefined) return undefined;
@@ -208,7 +208,7 @@ function renderFight(fight: FightStatus, context: StackContext): PageNode {
       {},
       objectLink(context, id),
       ": ",
-      `${managers.join(" and ") || "an unknown manager"} changed `,
+      `${managers.join(" and ") || "an unknown field manager"} changed `,
       path === "" ? "the whole object" : element("code", {}, readablePath(path)),
       ` ${countText(count, "time")}`,
     ),

@@ -56,7 +56,9 @@ export function objectLink({ cardOf, name }: StackContext, id: string): Content 
     : element("a", { class: "object-name", href: `#${card}` }, parts);
 }
 
-/** If there are too many objects, those that are not ready are shown first. */
+/**
+ * Chooses the objects that get a card. If there are too many, those that are not ready come first.
+ */
 function chooseShown(objects: readonly ObjectStatus[]): readonly ObjectStatus[] {
   if (objects.length <= CARDS_MAX) return objects;
   return objects

@@ -13,7 +13,8 @@ import { isSigned, readWebhookSignatures } from "./signature.ts";
 
 export interface WebhookOptions {
   /**
-   * Called for each webhook, so that the secret can be rotated.
+   * Reads the secret. It is called for each webhook, so that the secret can be rotated.
+   *
    * @throws {AgentError} If there is no secret.
    */
   readonly readSecret: () => Promise<string>;
@@ -25,18 +26,21 @@ export interface WebhookOptions {
   readonly triggerFetch: (repositories: readonly string[]) => number;
   readonly metrics: WebhookMetrics;
   readonly log: LogPort;
-  /** Epoch milliseconds. */
+  /** Returns the time in epoch milliseconds. */
   readonly now: () => number;
 }
 
 const PATH = "/hooks/git";
-/** GitHub sends up to 25 MB. */
+/** The size limit of a body. GitHub sends up to 25 MB. */
 const BODY_BYTES_MAX = 25 * 1024 * 1024;
-/** A longer body is verified but not parsed, so it triggers all stacks. */
+/** The largest body that is parsed. A larger one is only verified, and triggers all stacks. */
 const PARSED_BYTES_MAX = 1024 * 1024;
-/** Each connection may buffer a body. */
+/** The connection limit. It is low, because each connection may buffer a body. */
 const CONNECTIONS_MAX = 64;
-/** Forges send the body at once, and wait ten seconds for the response. */
+/**
+ * The time limit for a request. Forges send the body immediately, and wait ten seconds for the
+ * response.
+ */
 const REQUEST_MS = 5_000;
 /**
  * How long, and up to how many bytes, the body of a rejected request is drained, so that the client
@@ -81,7 +85,7 @@ export async function startWebhookServer(
   return server;
 }
 
-/** The response does not reveal why a signature was rejected. */
+/** The response for each outcome. None reveals why a signature was rejected. */
 const RESPONSES: Readonly<Record<WebhookOutcome, HttpResponse>> = {
   rung: textResponse(202, "Sync triggered for the stacks that use this repository."),
   "no-stack": textResponse(202, "No stack uses this repository."),
@@ -143,7 +147,8 @@ function triggerStacks(repositories: readonly string[], options: WebhookOptions)
 }
 
 /**
- * Drains an unread body briefly, because closing the connection at once could discard the response.
+ * Sends the response. An unread request body is drained briefly, because closing the connection
+ * immediately could discard the response.
  */
 function send(request: IncomingMessage, response: ServerResponse, answer: HttpResponse): void {
   if (request.complete) {
@@ -203,7 +208,7 @@ function createWebhookLog(
   };
 }
 
-/** Where GitHub, Gitea, Forgejo and GitLab write the URLs of the repository that an event is about. */
+/** The payload fields in which GitHub, Gitea, Forgejo and GitLab put the repository's URLs. */
 const SECTIONS = ["repository", "project"] as const;
 const KEYS = [
   "clone_url",
@@ -217,8 +222,8 @@ const KEYS = [
 ] as const;
 
 /**
- * The URLs of the repository that a hook's body names, as JSON or as a form with `payload=`; none when it names none or does not
- * parse.
+ * The repository URLs in a webhook's body, which is JSON or a form with `payload=`. Empty if there
+ * are none, or the body does not parse.
  */
 function findNamedRepositories(body: string, contentType: string): readonly string[] {
   const payload = parseJson(
@@ -231,7 +236,7 @@ function findNamedRepositories(body: string, contentType: string): readonly stri
   }).filter((url) => typeof url === "string");
 }
 
-/** The two types in which forges send hooks. */
+/** Whether the content type is one that forges use for webhooks: JSON or a form. */
 function isWebhookContentType(contentType: string): boolean {
   return isForm(contentType) || /^application\/json\s*(?:;|$)/i.test(contentType);
 }
@@ -249,7 +254,7 @@ interface BodyOptions {
   readonly onChunk: (chunk: Buffer) => void;
 }
 
-/** The body of a request. Reading stops at `bytesMax`. A body that breaks off or times out is `cut`. */
+/** Reads a request's body, up to `bytesMax`. Returns `cut` if it is incomplete or times out. */
 async function readBody(
   request: IncomingMessage,
   { bytesMax, keptBytesMax, onChunk }: BodyOptions,

@@ -1,7 +1,7 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 
-/** What a forge sends to show that it knows the secret. */
+/** The proof that a forge has the webhook secret. */
 export type WebhookSignature =
   /** HMAC-SHA256 of the raw body. */
   | { readonly kind: "hmac"; readonly digest: Buffer }
@@ -11,7 +11,7 @@ export type WebhookSignature =
   | { readonly kind: "token"; readonly digest: Buffer };
 
 /**
- * Gitea and Forgejo send several of these.
+ * The headers that carry an HMAC. Gitea and Forgejo send several of them.
  *
  * @see https://docs.github.com/en/webhooks/using-webhooks/validating-webhook-deliveries
  * @see https://docs.gitea.com/usage/webhooks
@@ -33,7 +33,7 @@ export function readWebhookSignatures(headers: IncomingHttpHeaders): readonly We
     return hex === undefined ? [] : [{ kind: "hmac", digest: Buffer.from(hex, "hex") }];
   });
   const token = textOf(headers[TOKEN_HEADER]);
-  // Node hands out the bytes of a header as Latin-1.
+  // Node decodes header bytes as Latin-1.
   if (token !== "") {
     signatures.push({ kind: "token", digest: sha256(Buffer.from(token, "latin1")) });
   }

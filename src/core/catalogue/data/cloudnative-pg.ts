@@ -1,6 +1,9 @@
 import type { Integration } from "../schema/integration.ts";
 
-/** `status.applied` is also false while a required role or database does not exist yet. */
+/**
+ * Health for kinds with `status.applied`. False is not a failure: it also means that a required
+ * role or database does not exist yet.
+ */
 const APPLIED = { ready: "status.applied" } as const;
 
 export const CLOUDNATIVE_PG: Integration = {

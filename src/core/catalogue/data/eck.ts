@@ -38,7 +38,10 @@ const ES_REF = {
 } as const;
 const KIBANA_REF = { field: "spec.kibanaRef", target: KIBANA, selector: "ObjectSelector" } as const;
 
-/** Only displayed: a forgotten monitoring cluster must not hold a production Kibana. */
+/**
+ * A reference to a monitoring cluster. It is displayed but gates nothing, so that an outdated
+ * monitoring cluster cannot hold a production Kibana.
+ */
 const MONITORING = {
   target: ELASTICSEARCH,
   selector: "ObjectSelector",
@@ -46,8 +49,8 @@ const MONITORING = {
 } as const;
 
 /**
- * Only displayed: the namespaces that a policy covers depend on where its operator runs, which Git
- * does not show.
+ * The label selector of a policy. It is displayed but gates nothing: the namespaces that it covers
+ * depend on where the operator runs, which Git does not show.
  */
 const POLICY = {
   field: "spec.resourceSelector",
@@ -55,10 +58,15 @@ const POLICY = {
   informational: true,
 } as const;
 
-/** Newer operators write the node set's `resources`, older ones those of its container. */
+/**
+ * Where the autoscaler writes resources: on the node set in newer operators, and on its container
+ * in older ones.
+ */
 const RESOURCES = ["/resources", "/podTemplate/spec/containers/[name=elasticsearch]/resources"];
 
-/** The operator adds the default claim if Git has none. */
+/**
+ * The volume claim templates of a node set: any in Git, or the default one that the operator adds.
+ */
 const CLAIMS = ["*", "[name=elasticsearch-data]"];
 
 const ENDPOINT = { version: "version.number", serverless: `version.build_flavor == "serverless"` };
@@ -87,7 +95,7 @@ export const ECK: Integration = {
       progressing: `status.phase != "Ready"`,
       failed: `status.phase in ["Invalid", "Stalled"]`,
     },
-    // Active is also false until its Elasticsearch exists.
+    // No `failed` rule: Active is also false until the referenced Elasticsearch exists.
     {
       kind: AUTOSCALER,
       ready: "condition(Active) && condition(Healthy)",
@@ -104,7 +112,8 @@ export const ECK: Integration = {
       progressing: `status.phase == "ApplyingChanges"`,
       failed: `status.phase in ["Invalid", "Error"]`,
     },
-    // These kinds have no phase. One that runs a Deployment stays green while its old pods serve.
+    // The remaining kinds have no phase. Those that run a Deployment stay green while old pods
+    // serve, so the node count is checked too.
     {
       kind: "*.k8s.elastic.co",
       ready: `status.health == "green"`,

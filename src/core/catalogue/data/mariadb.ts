@@ -1,6 +1,9 @@
 import type { Integration } from "../schema/integration.ts";
 
-/** A scheduled run that failed has the reason CronJobScheduled too. Only the message differs. */
+/**
+ * Health for backups, restores and SQL jobs. A failed scheduled run also has the reason
+ * CronJobScheduled, so only the message identifies it.
+ */
 const TASK = {
   ready: `condition(Complete) || status.conditions[type=Complete].reason in ["CronJobScheduled", "CronJobRunning"]`,
   failed: `status.conditions[type=Complete].reason in ["JobFailed", "SnapshotFailed"] || any(status.conditions, reason == "CronJobScheduled" && message == "Failed")`,
@@ -22,7 +25,7 @@ export const MARIADB: Integration = {
       progressing: "!condition(Updated) || !condition(StorageResized)",
       failed: `any(status.conditions, reason in ["InitError", "ScaleOutError", "ReplicaRecoverError", "ReplayBinlogsError"])`,
     },
-    // Complete is also true for a Job that has failed.
+    // TASK checks the reason too, because Complete is also true for a failed Job.
     { kind: "Backup.k8s.mariadb.com", ...TASK },
     { kind: "PhysicalBackup.k8s.mariadb.com", ...TASK },
     { kind: "Restore.k8s.mariadb.com", ...TASK },

@@ -51,7 +51,7 @@ export const STRIMZI: Integration = {
   ],
   secrets: {
     references: [
-      // The operator copies labels to its pod templates.
+      // No uid label, because the operator copies labels to its pod templates.
       {
         kinds: [
           "Kafka.kafka.strimzi.io",

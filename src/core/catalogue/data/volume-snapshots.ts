@@ -20,7 +20,7 @@ export const VOLUME_SNAPSHOTS: Integration = {
       gate: "exists",
       optional: true,
     },
-    // Missing content is reported as an error.
+    // The snapshot reports an error if its content does not exist yet.
     {
       kind: "VolumeSnapshot.snapshot.storage.k8s.io",
       field: "spec.source.volumeSnapshotContentName",

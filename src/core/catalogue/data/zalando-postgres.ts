@@ -11,7 +11,8 @@ export const ZALANDO_POSTGRES: Integration = {
   health: [
     {
       kind: "postgresql.acid.zalan.do",
-      // The image holds several major versions. With a maintenance window, or on a standby, the variable changes before the data does.
+      // The image holds several major versions, so the version is read from PGVERSION. With a
+      // maintenance window, or on a standby, that variable changes before the data is upgraded.
       version: {
         declared: "spec.postgresql.version",
         container: "postgres",

@@ -16,7 +16,7 @@ export const FLUX: Integration = {
       ready: "condition(Ready)",
       failed: `status.conditions[type=Ready].reason in ["InstallFailed", "UpgradeFailed", "TestFailed", "RollbackSucceeded", "RollbackFailed", "UninstallFailed"]`,
     },
-    // An OCI repository is never reconciled.
+    // A HelmRepository of type `oci` is never reconciled, so it has no status.
     {
       kind: "HelmRepository.source.toolkit.fluxcd.io",
       ready: `spec.type == "oci" || (condition(Ready) && status.observedGeneration >= metadata.generation)`,

@@ -12,9 +12,9 @@ export const KNATIVE: Integration = {
     "https://github.com/knative/eventing/tree/HEAD/config/core/resources",
   ],
   health: [
-    // Ready is Unknown during a rollout.
+    // Ready is Unknown during a rollout, so False means failure.
     { kind: "*.serving.knative.dev", ready: "condition(Ready)", failed: "!condition(Ready)" },
-    // These also report False while their broker or sink is starting.
+    // No `failed` rule: Ready is also False while the broker or sink is starting.
     { kind: "*.eventing.knative.dev", ...EVENTING },
     { kind: "*.messaging.knative.dev", ...EVENTING },
     { kind: "*.sources.knative.dev", ...EVENTING },

@@ -48,7 +48,7 @@ export function describeCondition(type: string, condition: Json | undefined): st
   return shorten(parts.filter((part) => part !== undefined && part !== "").join(": "), MESSAGE_MAX);
 }
 
-/** Adds the operator's own explanation, if it gives one. */
+/** Appends the object's `status.message`, if it has one. */
 export function withStatusMessage(text: string, body: Json): string {
   const message = shorten(textAt(body, "status", "message") ?? "", MESSAGE_MAX);
   return text.includes(message) ? text : `${text}: ${message}`;

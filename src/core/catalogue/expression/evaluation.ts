@@ -84,13 +84,19 @@ function negate(truth: Truth): Truth {
   return truth === "true" ? "false" : "true";
 }
 
-/** One decisive part decides the result. Otherwise, any unknown part makes it unknown. */
+/**
+ * Combines the operands of `&&` or `||`. Any operand equal to `decisive` decides the result.
+ * Otherwise, any unknown operand makes it unknown.
+ */
 function join(truths: readonly Truth[], decisive: "true" | "false"): Truth {
   if (truths.includes(decisive)) return decisive;
   return truths.includes("unknown") ? "unknown" : negate(decisive);
 }
 
-/** Strings, numbers and booleans compare only with their own type, and only numbers are ordered. */
+/**
+ * Applies a comparison operator. Values of different types give `unknown`, and only numbers can be
+ * ordered.
+ */
 function compare(operator: Comparator, left: Json | undefined, right: Json | undefined): Truth {
   if (operator === "contains") return contains(left, right);
   if (left === undefined || typeof left === "object" || typeof left !== typeof right) {

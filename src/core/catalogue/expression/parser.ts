@@ -138,7 +138,7 @@ function readConditionType(cursor: Cursor): Expression {
   return { kind: "condition", type, path: { text: `${list.text}[type=${type}]`, steps } };
 }
 
-/** `a in [b, c]` is `a == b || a == c`. */
+/** Parses `a in [b, c]` as `a == b || a == c`. */
 function readInList(cursor: Cursor, left: Operand): Expression {
   take(cursor);
   if (!takeSymbol(cursor, "[")) return fail(cursor, "is missing a list", ALWAYS_FALSE);

@@ -8,7 +8,7 @@ export const APICAST: Integration = {
     "https://github.com/3scale/apicast-operator/blob/HEAD/controllers/apps/apicast_utils.go",
   ],
   health: [
-    // The operator spells the reason this way.
+    // "ReconcilliationError" is the operator's own spelling.
     {
       kind: "APIcast.apps.3scale.net",
       version: { declared: "spec.image" },

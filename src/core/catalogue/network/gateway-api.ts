@@ -62,7 +62,7 @@ export const GATEWAY_API: Integration = {
   ],
   secrets: {
     references: [
-      // Some implementations copy labels to their pod templates.
+      // No uid label, because some implementations copy labels to their pod templates.
       {
         kinds: [
           "Gateway.gateway.networking.k8s.io",

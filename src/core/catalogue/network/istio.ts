@@ -14,7 +14,8 @@ export const ISTIO: Integration = {
       ready: `status.status == "HEALTHY"`,
       failed: `status.status == "ERROR"`,
     },
-    // Status is off by default. An analysis error is often a reference to an object that is about to be created.
+    // Istio writes no status by default. There is no `failed` rule, because an analysis error is
+    // often a reference to an object that is about to be created.
     {
       kind: "*.istio.io",
       ready: `!any(status.validationMessages, level in ["ERROR", "Error"])`,

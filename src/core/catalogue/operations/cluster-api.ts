@@ -40,7 +40,7 @@ export const CLUSTER_API: Integration = {
         kinds: ["KubeadmControlPlane.controlplane.cluster.x-k8s.io"],
         secrets: ["spec.kubeadmConfigSpec.**.secret"],
       },
-      // Labels can be passed on to machines.
+      // No uid label, because labels can propagate to machines.
       { kinds: ["*.bootstrap.cluster.x-k8s.io"], secrets: ["spec.**.secret"], uidLabel: false },
       {
         kinds: [

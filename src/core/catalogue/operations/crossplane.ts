@@ -1,7 +1,10 @@
 import type { Integration } from "../schema/integration.ts";
 import { POD_CONFIG_MAPS, POD_SECRETS } from "../schema/pod-fields.ts";
 
-/** Healthy is false, with the same reason, while the package starts. */
+/**
+ * Health for packages. Healthy is also false, with the same reason, while a package starts, so
+ * `failed` checks the message.
+ */
 const PACKAGE = {
   ready: "condition(Installed) && condition(Healthy)",
   failed: `status.conditions[type=Healthy].message contains "incompatible Crossplane version"`,
@@ -35,7 +38,8 @@ export const CROSSPLANE: Integration = {
     { kind: "ProviderConfig.*.upbound.io", ...PROVIDER_CONFIG },
     { kind: "ClusterProviderConfig.*.crossplane.io", ...PROVIDER_CONFIG },
     { kind: "ClusterProviderConfig.*.upbound.io", ...PROVIDER_CONFIG },
-    // Before a resource is ready, ReconcileError also stands for a reference that is not resolved yet.
+    // ReconcileError counts as a failure only once Ready is true. Before that, it can mean an
+    // unresolved reference.
     { kind: "*.crossplane.io", ...MANAGED },
     { kind: "*.upbound.io", ...MANAGED },
   ],
@@ -95,7 +99,7 @@ export const CROSSPLANE: Integration = {
         ],
         configMaps: ["spec.forProvider.**.configMapKeyRef"],
       },
-      // Crossplane's own namespace in a default installation.
+      // These references resolve in Crossplane's own namespace, which is assumed to be the default.
       {
         kinds: ["*.pkg.crossplane.io"],
         secrets: [

@@ -4,7 +4,8 @@ import { POD_CONFIG_MAPS } from "../schema/pod-fields.ts";
 const SCALER = {
   ready: "condition(Ready)",
   progressing: "condition(Paused) || condition(Fallback)",
-  // One reason covers both an invalid spec and a workload that does not exist yet.
+  // The message is checked because one reason covers both an invalid spec and a workload that does
+  // not exist yet.
   failed: `!condition(Ready) && status.conditions[type=Ready].message contains "doesn't have correct"`,
 } as const;
 
@@ -18,7 +19,8 @@ export const KEDA: Integration = {
     "https://github.com/kedacore/keda/tree/HEAD/controllers/keda",
   ],
   health: [
-    // Active is false whenever there is no load. Ready is false until the scaled workload exists.
+    // The Active condition is not checked: it is false whenever there is no load. Ready is false
+    // until the scaled workload exists.
     { kind: "ScaledObject.keda.sh", ...SCALER },
     { kind: "ScaledJob.keda.sh", ...SCALER },
     { kind: "TriggerAuthentication.keda.sh", ...AUTHENTICATION },
@@ -47,7 +49,7 @@ export const KEDA: Integration = {
         secrets: ["spec.secretTargetRef[]", "spec.**.secretKeyRef"],
         configMaps: ["spec.configMapTargetRef[]"],
       },
-      // The operator copies labels to its pod templates.
+      // No uid label, because the operator copies labels to its pod templates.
       {
         kinds: ["ScaledJob.keda.sh"],
         secrets: [
@@ -60,7 +62,7 @@ export const KEDA: Integration = {
         configMaps: POD_CONFIG_MAPS,
         uidLabel: false,
       },
-      // The operator's own namespace in a default installation.
+      // These references resolve in KEDA's own namespace, which is assumed to be the default.
       {
         kinds: ["ClusterTriggerAuthentication.keda.sh"],
         secrets: ["spec.secretTargetRef[]", "spec.**.secretKeyRef"],

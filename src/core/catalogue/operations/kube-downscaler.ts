@@ -14,7 +14,8 @@ export const KUBE_DOWNSCALER: Integration = {
   name: "kube-downscaler",
   sources: ["https://github.com/caas-team/py-kube-downscaler/blob/HEAD/kube_downscaler/scaler.py"],
   ownership: {
-    // Its field manager is the name of a client library, so only the marker identifies it.
+    // kube-downscaler's field manager is the name of a client library, so it is recognized by its
+    // marker annotation.
     allow: SCALED_FIELDS.map(({ kinds, paths }) => ({
       manager: "*",
       marker: "downscaler/original-replicas",

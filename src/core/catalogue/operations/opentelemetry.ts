@@ -22,7 +22,7 @@ export const OPENTELEMETRY: Integration = {
   ],
   secrets: {
     references: [
-      // The operator copies labels to its pod templates.
+      // No uid label, because the operator copies labels to its pod templates.
       {
         kinds: [
           "OpenTelemetryCollector.opentelemetry.io",

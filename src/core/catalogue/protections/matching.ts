@@ -37,7 +37,7 @@ export function findProtection(
   return findProtections(object).find(({ effect }) => effects.includes(effect));
 }
 
-/** Whether the tool reads the written value as this protection. */
+/** Whether a label or annotation value activates the protection, by its tool's comparison rule. */
 export function matches({ value, comparison }: Protection, written: string): boolean {
   switch (comparison) {
     case "exact":

@@ -1,12 +1,12 @@
 /**
  * What a protection means in Lockstep.
- *
  * - `keep`: the object is never pruned or recreated.
  * - `confirm`: it is pruned only after a prune confirmation, and never recreated.
- * - `create-once`: in Git the mode `create-only`; on the live object a skip.
+ * - `create-once`: in Git, it sets the mode `create-only`. On the live object, it skips the object.
  * - `hands-off`: both `create-once` and `keep`.
- * - `unmanaged`: like `hands-off`, but in Git the mode `off`, because the tool would not create the object either.
- * - `unsupported`: it protects live edits in a way that Lockstep has no equivalent for, and gives a warning.
+ * - `unmanaged`: like `hands-off`, but in Git it sets the mode `off`, because the tool would not
+ * create the object either.
+ * - `unsupported`: it protects live edits in a way that Lockstep cannot, so it causes a warning.
  */
 export type Effect = "keep" | "confirm" | "create-once" | "hands-off" | "unmanaged" | "unsupported";
 
@@ -25,7 +25,7 @@ export interface Protection {
   /** The tool reads it from labels as well as annotations. */
   readonly isAlsoLabel?: true;
   readonly effect: Effect;
-  /** The file of the tool's source code that acts on it. */
+  /** The URL of the tool's source file that implements the protection. */
   readonly source: string;
 }
 
@@ -33,7 +33,10 @@ function github(repository: string, path: string): string {
   return `https://github.com/${repository}/blob/HEAD/${path}`;
 }
 
-/** Both controllers match with `AnyInMetadata` of https://github.com/fluxcd/pkg/blob/HEAD/ssa/utils/meta.go. */
+/**
+ * Builds a Flux protection. Flux's controllers match it with `AnyInMetadata` in
+ * https://github.com/fluxcd/pkg/blob/HEAD/ssa/utils/meta.go.
+ */
 function flux(name: string, value: string, effect: Effect): Protection {
   const source = github(
     "fluxcd/kustomize-controller",

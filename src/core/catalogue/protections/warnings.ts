@@ -29,7 +29,7 @@ const HARMLESS_KEY =
 const HARMLESS_VALUE =
   /^(?:|enabled|override|false|0|f|(?:Prune|Delete|ServerSideApply|SkipDryRunOnMissingResource|ApplyOutOfSyncOnly|ClientSideApplyMigration|Validate)=true|(?:Replace|Force)=false)$/i;
 
-/** Flux's only instruction besides the protections that it also reads from labels. */
+/** The only Flux key, apart from the protections, that Flux also reads from labels. */
 const FORCE = "kustomize.toolkit.fluxcd.io/force";
 
 /** The labels and annotations of a manifest that instruct another tool and that Lockstep does not follow. */

@@ -1,6 +1,6 @@
 /**
- * What Lockstep knows about one operator or platform. Apart from `name` and `sources`, it is a fragment of a stack's
- * configuration, as a user writes it. A test validates every entry, so that start-up does not have to.
+ * The built-in rules for one operator or platform. Apart from `name` and `sources`, it has the same
+ * form as a stack's configuration. A test validates every entry, so that startup does not have to.
  */
 export interface Integration {
   readonly name: string;
@@ -49,8 +49,9 @@ export interface AssociationEntry {
 }
 
 /**
- * How an association's field is read. `any` is a name, or an object with a name. `labels` and `labelsInAllNamespaces`
- * are label selectors. The others are named after types of the APIs of ECK and Argo Rollouts.
+ * The formats of an association's field. `any` is a name, or an object with a name. `labels` and
+ * `labelsInAllNamespaces` are label selectors. The others are named after API types of ECK and Argo
+ * Rollouts.
  */
 export const SELECTORS = [
   "any",
@@ -71,11 +72,15 @@ export interface ReferenceEntry {
   /** Patterns of the fields that name a Secret. */
   readonly secrets?: readonly string[];
   readonly configMaps?: readonly string[];
-  /** For references without a namespace, if it is not the resource's own. */
+  /** The namespace for references that name none. Defaults to the resource's own namespace. */
   readonly namespace?: string | undefined;
   /** Limits the entry to Secrets and ConfigMaps that have this annotation. */
   readonly annotation?: string | undefined;
-  /** False where the operator copies labels to its pod templates, so that a new label would restart the pods. */
+  /**
+   * Whether Lockstep may label the resource with the uid of each Secret or ConfigMap that it uses.
+   * Set it to false if the operator copies labels to pod templates, where a new label restarts the
+   * pods.
+   */
   readonly uidLabel?: boolean;
   readonly enabled?: boolean;
 }
@@ -104,11 +109,19 @@ export interface AutoscalerEntry {
   readonly target: string;
   /** The autoscaler's field that names the target. */
   readonly targetName: string;
-  /** The autoscaler's list of policies. Without it, the autoscaler itself is the only policy. */
+  /**
+   * The autoscaler's field that lists its policies. If absent, the autoscaler itself is the only
+   * policy.
+   */
   readonly policies?: string | undefined;
-  /** The target's list of named items that are scaled. Without it, the target itself is the only item. */
+  /**
+   * The target's field that lists the scaled items. If absent, the target itself is the only item.
+   */
   readonly items?: string | undefined;
-  /** A policy governs the items that have the same set of values. The first item field that is set counts. */
+  /**
+   * Matches a policy to items: the `policy` field and the first `item` field that is set must hold
+   * the same set of values.
+   */
   readonly match?: { readonly policy: string; readonly item: readonly string[] } | undefined;
   /**
    * The scaled fields. `paths` are relative to the item, and `when` is an expression about the
@@ -123,7 +136,7 @@ export interface AutoscalerEntry {
 /** An entry of `stacks[].apply.neverRecreate`. */
 export interface RecreateEntry {
   readonly kind: string;
-  /** An expression about the live object. */
+  /** An expression about the live object. If it is true, recreating is allowed. */
   readonly unless?: string | undefined;
   readonly reason: string;
 }

@@ -1,6 +1,9 @@
 import type { Integration } from "../schema/integration.ts";
 
-/** Other reasons also occur while a Secret is still being issued. */
+/**
+ * Health for issuers. Only these reasons are failures: others also occur while a required Secret is
+ * being issued.
+ */
 const ISSUER = {
   ready: "condition(Ready)",
   failed: `status.conditions[type=Ready].reason in ["InvalidConfig", "InvalidURL", "ErrInvalidKeyPair"]`,
@@ -48,7 +51,8 @@ export const CERT_MANAGER: Integration = {
     references: [
       { kinds: ["Certificate.cert-manager.io"], secrets: ["spec.keystores.*.passwordSecretRef"] },
       { kinds: ["Issuer.cert-manager.io"], secrets: ISSUER_SECRETS },
-      // The cluster resource namespace of a default installation.
+      // These references resolve in cert-manager's cluster resource namespace, which is assumed to
+      // be the default.
       {
         kinds: ["ClusterIssuer.cert-manager.io"],
         secrets: ISSUER_SECRETS,

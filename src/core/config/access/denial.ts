@@ -1,4 +1,4 @@
-/** The API server names the verb and namespace of a denied request only in this text. */
+/** Parses the API server's RBAC error, whose verb and namespace are available only as text. */
 const RBAC_DENIAL =
   /cannot (\w+) resource "([^"]+)" in API group "([^"]*)" (?:in the namespace "([^"]+)"|at the cluster scope)/;
 

@@ -11,9 +11,12 @@ const STATE_KINDS: ReadonlySet<string> = new Set([
   "Lease.coordination.k8s.io",
 ]);
 
-/** What the configuration lets one stack read and write. RBAC applies in addition. Each `deny` method returns the reason. */
+/**
+ * What the configuration lets one stack read and write. RBAC applies in addition. Each `deny`
+ * method returns the reason for a denial, or `undefined` if access is allowed.
+ */
 export class AccessPolicy {
-  /** Empty means all namespaces. */
+  /** The allowed namespaces. Empty means all. */
   readonly namespaces: readonly string[];
   readonly #config: AgentConfig;
   readonly #stack: StackConfig;
@@ -28,7 +31,10 @@ export class AccessPolicy {
     return this.namespaces.length === 0 || this.namespaces.includes(namespace);
   }
 
-  /** `allow.kinds` does not limit reads, because health and gates need kinds that are not in Git, such as pods. */
+  /**
+   * Checks a read. `allow.kinds` does not limit reads, because health checks and gates need kinds
+   * that are not in Git, such as pods.
+   */
   denyRead(id: ObjectId): string | undefined {
     const { substitute, namespace } = this.#stack;
     const isVariableSource = substitute?.from.some(
@@ -78,7 +84,10 @@ export class AccessPolicy {
     return this.#isReserved(id) ? "the name is reserved for the agent" : undefined;
   }
 
-  /** A stack that is not a tenant may manage the agent's installation, but not the state of any stack. */
+  /**
+   * Whether the name is reserved for the agent. A stack that is not a tenant may manage the agent's
+   * installation, but not the state of any stack.
+   */
   #isReserved(id: ObjectId): boolean {
     const { agent, stacks } = this.#config;
     if (id.namespace !== agent.namespace) return false;
@@ -98,7 +107,10 @@ export function maySee(stack: StackConfig, other: StackConfig): boolean {
   return !isTenant(stack) || haveSameReadRights(stack, other);
 }
 
-/** Whether an object could move between two stacks. If not, neither waits for the other before it prunes. */
+/**
+ * Whether an object could move between two stacks. If not, they need not wait for each other before
+ * pruning.
+ */
 export function mayOverlap(stack: StackConfig, other: StackConfig): boolean {
   const [own, theirs] = [stack.allow?.namespaces ?? [], other.allow?.namespaces ?? []];
   return own.length === 0 || theirs.length === 0 || own.some((each) => theirs.includes(each));

@@ -3,7 +3,7 @@ export interface SshAddress {
   readonly user: string | undefined;
   readonly host: string;
   readonly port: number | undefined;
-  /** As the server receives it: absolute, or relative to the user's home. */
+  /** The repository path that is sent to the server: absolute, or relative to the user's home. */
   readonly path: string;
 }
 
@@ -12,10 +12,14 @@ const URL_FORM = new RegExp(
   String.raw`^(?:git\+)?ssh://${USER_AND_HOST}(?::(?<port>\d{1,5}))?(?<path>/[^?#]+)$`,
   "i",
 );
-// An @ before the first slash of the path is a password in the wrong place: `user:password@host/repo`.
+// The scp-like form, `user@host:path`. An @ before the path's first slash is rejected, because it
+// indicates a password: `user:password@host/repo`.
 const SCP_FORM = new RegExp(`^${USER_AND_HOST}:(?!//|-|:|[^/]*@)(?<path>.+)$`, "i");
 
-/** Git's rule: a colon before the first slash makes a URL; anything else is a local path. */
+/**
+ * Whether the location is a URL rather than a local path. As in Git, a URL has a colon before the
+ * first slash.
+ */
 export function isRemoteUrl(url: string): boolean {
   return /^[^/\\]+:/.test(url);
 }

@@ -3,7 +3,7 @@ import semver from "semver";
 /** Selects the commit to sync. At most one of `tag`, `semver` and `commit` is set, and it overrides `branch`. */
 export interface SourceRef {
   readonly branch: string;
-  /** For `plan --ref`: without such a branch, the tag of that name is used. */
+  /** Set by `plan --ref`: if `branch` does not exist, the tag of that name is used. */
   readonly mayBeTag?: boolean;
   readonly tag?: string | undefined;
   /** A version range; the highest tag in it is synced. */
@@ -16,7 +16,7 @@ export function followsBranch(ref: SourceRef): boolean {
   return (ref.commit ?? ref.tag ?? ref.semver) === undefined;
 }
 
-/** For messages: `branch main`, `tag v1.2.0`. */
+/** Describes the ref for messages: `branch main`, `tag v1.2.0`. */
 export function describeRef(ref: SourceRef): string {
   if (ref.commit !== undefined) return `commit ${ref.commit}`;
   if (ref.tag !== undefined) return `tag ${ref.tag}`;
@@ -24,7 +24,10 @@ export function describeRef(ref: SourceRef): string {
   return `branch ${ref.branch}`;
 }
 
-/** Equal versions are ordered by build metadata and then by name, so the order of `tags` never matters. */
+/**
+ * The highest tag in a semver range. Ties are broken by build metadata and then by name, so the
+ * order of `tags` never matters.
+ */
 export function highestTag(tags: readonly string[], range: string): string | undefined {
   return tags
     .filter((tag) => semver.satisfies(tag, range))

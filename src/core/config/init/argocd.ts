@@ -79,7 +79,10 @@ function mapApplication(object: JsonObject): Mapping {
   return { settings, notes: [...new Set([...spec.unread(ADVICE), ...notes])] };
 }
 
-/** The stack's name may differ from the Application's, but the release must keep its own. */
+/**
+ * The Helm release name that Argo CD uses by default: the Application's name. It is set explicitly,
+ * because the stack's name may differ.
+ */
 function defaultReleaseOf(object: JsonObject, notes: string[]): string | undefined {
   if ((textAt(object, "status", "sourceType") ?? "Helm") !== "Helm") return undefined;
   const { name } = idOf(object);
@@ -132,7 +135,10 @@ function describeDifferences(spec: SpecReader, sourceType = "Directory"): string
   return notes;
 }
 
-/** `valuesObject` replaces `values`; the two are not merged. */
+/**
+ * Reads the inline Helm values; `undefined` if they are invalid. `valuesObject` replaces `values`:
+ * the two are not merged.
+ */
 function valuesOf(spec: SpecReader): JsonObject | undefined {
   const document = parseDocument(spec.text("source.helm.values") ?? "", {
     version: "1.1",
@@ -149,7 +155,9 @@ function valuesOf(spec: SpecReader): JsonObject | undefined {
   }
 }
 
-/** Helm reads dates and times such as `12:30` as text. */
+/**
+ * Removes the YAML timestamp types, because Helm reads dates and times such as `12:30` as strings.
+ */
 function withoutTimestamps(tags: Tags): Tags {
   return tags.filter(
     (each) =>
@@ -157,7 +165,10 @@ function withoutTimestamps(tags: Tags): Tags {
   );
 }
 
-/** A revision does not say whether it is a branch or a tag. A wrong guess fails in `lockstep check`. */
+/**
+ * Guesses whether `targetRevision` is a branch, tag, commit or range. `lockstep check` detects a
+ * wrong guess.
+ */
 function refOf(revision: string, notes: string[]): JsonObject {
   if (revision === "HEAD") {
     notes.push("targetRevision HEAD: assumed to be the branch main");

@@ -4,9 +4,9 @@ import { dnsLabelOf } from "../../model/object/resource-names.ts";
 
 /** A stack for a new configuration file. */
 export interface StackDraft {
-  /** In the form that the configuration file uses. */
+  /** The stack's keys, as they are written in the configuration file. */
   readonly settings: JsonObject;
-  /** Written as comments above the stack. */
+  /** Comment lines to write above the stack. */
   readonly notes: readonly string[];
 }
 
@@ -17,7 +17,10 @@ export interface ClusterDraft {
 
 export const NAME_LENGTH_MAX = 40;
 
-/** Named after the repository and the path in it. The end is kept, since that is where paths differ. */
+/**
+ * Derives a stack name from the repository name and the path. A long name keeps its end, where
+ * paths differ.
+ */
 export function stackNameOf(url: string, path: string): string {
   const repository =
     url

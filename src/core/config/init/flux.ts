@@ -101,7 +101,7 @@ function findRepository(
     : new SpecReader(found, ["interval", "timeout", "ref", "gitImplementation"]);
 }
 
-/** In Flux's order of precedence, and with its default branch. */
+/** Converts a GitRepository's `ref`, using Flux's order of precedence and default branch. */
 function refOf(repository: SpecReader): JsonObject | undefined {
   for (const key of ["commit", "name", "semver", "tag", "branch"]) {
     const value = repository.text(`ref.${key}`);

@@ -18,15 +18,18 @@ import { NAME_LENGTH_MAX, renderDraft, type StackDraft } from "./draft.ts";
 export type Mapping = StackDraft | string;
 
 export interface Importer {
-  /** The kinds to read, as `Kind.group`. The first one becomes stacks. */
+  /** The kinds to read, as `Kind.group`. Objects of the first kind become stacks. */
   readonly kinds: readonly string[];
-  /** `undefined` for an object that only supports others. */
+  /** Converts one object. Returns `undefined` for a supporting object, such as a GitRepository. */
   readonly map: (object: JsonObject, all: readonly JsonObject[]) => Mapping | undefined;
 }
 
 export interface Imported {
   readonly stacks: readonly StackDraft[];
-  /** `stack` is absent if the whole object was skipped. */
+  /**
+   * The objects and settings that were not imported. `stack` is absent if the whole object was
+   * skipped.
+   */
   readonly unmapped: readonly {
     readonly object: string;
     readonly stack?: string;
@@ -91,7 +94,10 @@ function validated(mapping: Mapping): Mapping {
   return parsed.ok ? mapping : parsed.problems.map(({ what }) => what).join("; ");
 }
 
-/** Remembers which fields of a `spec` were read, so that all others are reported, including those of later versions. */
+/**
+ * Reads a `spec` and records which fields were read, so that all others can be reported, including
+ * fields of future versions.
+ */
 export class SpecReader {
   readonly #spec: JsonObject;
   readonly #read: Set<string>;
@@ -132,7 +138,7 @@ export class SpecReader {
   }
 }
 
-/** `refs/heads/…` or `refs/tags/…` as a setting of `source`. */
+/** Converts `refs/heads/…` or `refs/tags/…` to `source.branch` or `source.tag`. */
 export function fullRefOf(ref: string): JsonObject | undefined {
   const [, type, name] = /^refs\/(heads|tags)\/(.+)$/.exec(ref) ?? [];
   return name === undefined ? undefined : { [type === "tags" ? "tag" : "branch"]: name };

@@ -35,8 +35,8 @@ export function installManifests(install: Installation): readonly JsonObject[] {
     {
       apiVersion: "v1",
       kind: "ConfigMap",
-      // The agent's name as a prefix keeps tenants from writing it, and the dot avoids the name of
-      // any stack's state ConfigMap.
+      // The agent's name as a prefix keeps tenants from writing this ConfigMap. The dot prevents a
+      // collision with any stack's state ConfigMap.
       metadata: { ...metadata, name: `${name}-agent.config` },
       data: { "agent.config.yaml": stringify(config, { compat: "yaml-1.1" }) },
     },
@@ -66,7 +66,8 @@ export function helmValuesOf(install: Installation): JsonObject {
       cluster: rules.get("") ?? [],
       namespaces: Object.fromEntries([...rules].filter(([scope]) => scope !== "")),
     },
-    // As text, because Helm drops null values and rounds large numbers.
+    // The configuration is passed as a string, because Helm drops null values and rounds large
+    // numbers.
     config: stringify(config, { compat: "yaml-1.1" }),
   };
 }

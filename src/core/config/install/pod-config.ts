@@ -65,7 +65,10 @@ function moveCredentials(value: Json, found: Credential[]): Json {
   return Object.fromEntries(entries);
 }
 
-/** A key depends on the whole path, so that reordering stacks does not send one server the token of another. */
+/**
+ * Returns the Secret key for a file or variable, and adds it to the list. The key derives from the
+ * whole path, so that reordering stacks cannot send a token to the wrong server.
+ */
 function keyFor(kind: Credential["kind"], from: string, found: Credential[]): string {
   const known = found.find((each) => each.kind === kind && each.from === from);
   if (known !== undefined) return known.key;

@@ -2,7 +2,7 @@ import { groupBy } from "../../model/base/group-by.ts";
 import { compareText } from "../../model/base/text.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 
-/** One verb on one resource: what an access review asks about. */
+/** One verb on one resource, as in a SelfSubjectAccessReview. */
 export interface Permission {
   /** Empty means cluster-wide. */
   readonly namespace: string;
@@ -11,7 +11,7 @@ export interface Permission {
   /** Empty means every object. */
   readonly name: string;
   readonly verb: string;
-  /** Syncing works without it, with less information. */
+  /** Syncing works without this permission, but reports less. */
   readonly isOptional?: boolean;
 }
 
@@ -48,7 +48,8 @@ export function rulesByNamespace(
 
 function rulesOf(permissions: readonly Permission[]): readonly JsonObject[] {
   const byTarget = groupBy(permissions, (each) => keyOf({ ...each, verb: "" }));
-  // A rule grants every combination of its resources and names, so it may list several of only one of the two.
+  // A rule grants every combination of its resources and names, so it may list either several
+  // resources or several names.
   const byRule = groupBy([...byTarget.values()], (target) =>
     target.map(({ group, resource, name, verb }) => `${group} ${verb} ${name && resource}`).join(),
   );

@@ -54,7 +54,10 @@ function findDuplicateNames(stacks: readonly Json[]): readonly Conflict[] {
   );
 }
 
-/** A report branch must not be any stack's source branch, or reports would become desired state. */
+/**
+ * Finds report branches that collide with a source branch. Reports there would become desired
+ * state.
+ */
 function findReportBranchConflicts(config: Json, stacks: readonly Json[]): readonly Conflict[] {
   const branches = stacks.map((stack, index) => findStackBranches(config, stack, index));
   return branches.flatMap((own) =>
@@ -142,8 +145,8 @@ function findUnusedClusterKeys(config: Json): readonly Conflict[] {
 }
 
 /**
- * A stack takes over all objects labelled with its former names and prunes those not in Git, so no
- * other stack may use such a name.
+ * Finds names in `renamedFrom` that are already in use. A stack takes over, and may prune, all
+ * objects labelled with its former names.
  */
 function findRenameConflicts(stacks: readonly Json[]): readonly Conflict[] {
   const taken = new Map<string, string>();
@@ -178,7 +181,7 @@ function findWebhookConflicts(config: Json): readonly Conflict[] {
     : [...findWebhookSecretConflicts(webhooks), ...findWebhookPortConflicts(config, webhooks)];
 }
 
-/** Without a secret, webhooks could not be authenticated. */
+/** Checks that exactly one webhook secret is set. It is required to authenticate webhooks. */
 function findWebhookSecretConflicts(webhooks: Json): readonly Conflict[] {
   const hasFile = valueAt(webhooks, "secretFile") !== undefined;
   const hasVariable = valueAt(webhooks, "secretEnv") !== undefined;
@@ -242,7 +245,10 @@ function findSourceConflicts(stack: Json, index: number): readonly Conflict[] {
   return found;
 }
 
-/** The two lists are not merged: a forgotten `protected` would allow deletes that `allowKinds` does not show. */
+/**
+ * Rejects `prune.allowKinds` together with its alias `protected`. If they were merged, a forgotten
+ * `protected` would allow deletes that `allowKinds` does not show.
+ */
 function findPruneConflicts(stack: Json, index: number): readonly Conflict[] {
   const keys = ["allowKinds", "protected"];
   if (keys.some((key) => valueAt(stack, "prune", key) === undefined)) return [];

@@ -146,7 +146,7 @@ function pathText(path: readonly Step[], stackPrefix?: string): string {
     .join("");
 }
 
-/** Keys are untrusted text, so they are quoted and truncated. */
+/** Quotes and truncates a key, which is untrusted text. */
 function quoteKey(key: string): string {
   return JSON.stringify(key.length > 60 ? `${key.slice(0, 60)}…` : key);
 }

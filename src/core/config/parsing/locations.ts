@@ -59,7 +59,7 @@ const DEPTH_MAX = 64;
 
 /**
  * Parses one YAML 1.2 document, in which `off` and `yes` are strings. Errors never quote the text,
- * which may contain a secret. Aliases are rejected so that each stack's settings can be read in one
+ * which may contain a secret. Aliases are rejected, so that each stack's settings are all in one
  * place.
  */
 export function locateYaml(written: string, file: string): Parsed<LocatedYaml> {
@@ -177,7 +177,10 @@ function reportError(offset: number, what: string, expected: string, walk: WalkS
   return null;
 }
 
-/** The library's own messages quote the text, so they are not used. */
+/**
+ * Describes a YAML syntax error. The library's own messages are not used, because they quote the
+ * text.
+ */
 function describeSyntaxError(error: YAMLError, walk: WalkState): Problem {
   const message = SYNTAX_ERRORS.get(error.code) ?? {
     what: "invalid YAML syntax",
@@ -187,7 +190,7 @@ function describeSyntaxError(error: YAMLError, walk: WalkState): Problem {
   return { where: walk.at(error.pos[0]), ...message };
 }
 
-/** One typo often causes several parser errors on the same line. */
+/** Keeps the first error of each line, because one typo often causes several. */
 function firstPerLine(problems: readonly Problem[]): readonly Problem[] {
   const seen = new Map<string, Problem>();
   for (const problem of problems) {
@@ -212,7 +215,7 @@ export function compareLocations(a: Problem, b: Problem): number {
 
 function orderOf(where: string): number {
   const [, line, column] = /:(\d+):(\d+)$/.exec(where) ?? [];
-  // A line has at most as many columns as the file has characters: 2^20.
+  // 2^21 exceeds any column, because the file has at most 2^20 characters.
   return Number(line ?? 0) * 2 ** 21 + Number(column ?? 0);
 }
 

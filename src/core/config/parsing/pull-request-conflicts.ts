@@ -48,7 +48,10 @@ function isPreviewed(stack: Json): boolean {
   return valueAt(stack, "previews", "enabled") === true;
 }
 
-/** Without `reports.pullRequest`, the forge keys of `previews` follow the same rules. */
+/**
+ * Checks `previews`. If there is no `reports.pullRequest`, its forge keys are validated by the
+ * rules of that section.
+ */
 function findPreviewConflicts(stack: Json, index: number): readonly Conflict[] {
   const path = ["stacks", index, "previews"];
   const { enabled: _, ...keys } = objectAt(stack, "previews") ?? {};
@@ -176,8 +179,8 @@ function findRepositoryConflicts(stack: Json, path: readonly Step[]): readonly C
 }
 
 /**
- * The pull request's branch is overwritten on every update, so it must not be a source or report
- * branch.
+ * Checks that the pull request's branch is not a source or report branch, because every update
+ * overwrites it.
  */
 function findBranchConflicts(
   own: StackBranches,

@@ -49,18 +49,21 @@ export function wholeNumber(range: { readonly min: number; readonly max: number 
     });
 }
 
-/** Distinguishes our notes from zod's own messages. */
+/** The prefix that distinguishes our data from zod's own messages. */
 const NOTE_PREFIX = "lockstep:";
 
 /**
- * Passes data to `describeIssue` inside the message, because zod preserves nothing else for these
- * issues.
+ * Encodes data for `describeIssue` in an issue's message, because zod preserves nothing else for
+ * these issues.
  */
 function writeIssueNote(note: string): string {
   return `${NOTE_PREFIX}${note}`;
 }
 
-/** Returns `undefined` for zod's own messages, which are never shown to users. */
+/**
+ * Decodes our data from an issue's message. Returns `undefined` for zod's own messages, which are
+ * never shown to users.
+ */
 export function readIssueNote(message: string): string | undefined {
   return message.startsWith(NOTE_PREFIX) ? message.slice(NOTE_PREFIX.length) : undefined;
 }

@@ -4,7 +4,10 @@ import { checkExpression, checkFieldPath, checkMemberPath } from "../values/rule
 import { CHECK_TEXT } from "../values/text.ts";
 import { section, text } from "./fields.ts";
 
-/** Keeps valid text as written, so that an entry has the same type as the catalogue's. */
+/**
+ * Wraps a check so that it returns the original string instead of the parsed value. An entry then
+ * has the same type as a catalogue entry.
+ */
 function asWritten(check: (text: string) => Checked<unknown>): (text: string) => Checked<string> {
   return (value) => {
     const checked = check(value);

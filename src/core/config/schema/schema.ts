@@ -149,7 +149,8 @@ const association = section({
   trust: z.enum(["status", "pods"]).default("status"),
   enabled: z.boolean().default(true),
 }).refine((entry) => !entry.enabled || entry.gate !== "lockstep" || !entry.kind.includes("*"), {
-  // A downgrade lists the dependents of a lockstep gate, kind by kind.
+  // Before a downgrade, Lockstep lists the dependents of a `lockstep` gate, which needs exact
+  // kinds.
   message: "has a kind pattern and the gate lockstep",
   params: { expected: "another gate, or one entry for each kind" },
 });

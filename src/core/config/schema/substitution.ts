@@ -12,7 +12,9 @@ const fromEntry = section({
   optional: z.boolean().default(false),
 });
 
-/** Decimal numbers need quotes: YAML reads the version 1.10 as 1.1. */
+/**
+ * A variable's value. Decimal numbers must be quoted, because YAML reads the version 1.10 as 1.1.
+ */
 const value = z
   .union([
     z.string(),
@@ -24,7 +26,7 @@ const value = z
   ])
   .transform(String);
 
-/** `stacks[].substitute` */
+/** The schema of `stacks[].substitute`. */
 export const substituteConfig = section({
   vars: z
     .record(z.string(), value)

@@ -32,14 +32,16 @@ export function inferForge(url: string, written: ForgeAddress): ForgeAddress {
   const forge =
     written.forge ?? hosted?.forge ?? FORGES.find((each) => named.startsWith(`${each}.`));
   if (forge === undefined) return written;
-  // A forge may be served below a path. On GitLab that looks like a group, unless `api` says otherwise.
+  // A forge may be served under a path prefix. On GitLab a prefix looks like a group, so it is
+  // taken from `api`.
   const prefix =
     forge === "gitlab"
       ? splitUrl(written.api ?? "").path.replace(/\/api\/v4$/, "")
       : path.split("/").slice(0, -2).join("/");
   const isBelow = origin !== "" && path.startsWith(`${prefix}/`);
   const repository = checkForgeRepository(path.slice(isBelow ? prefix.length + 1 : 1));
-  // Other SSH hosts give no valid URL here. They may be aliases, which must not receive a token.
+  // An SSH host that is not a known service yields no API URL. It may be an SSH alias, which must
+  // not receive a token.
   const api = checkForgeApi(
     hosted ? host.replace(hosted.host, hosted.api) : origin + prefix + API_PATHS[forge],
   );
@@ -56,7 +58,10 @@ export function isApiOfSource(url: string, { forge, api }: ForgeAddress): boolea
   return own !== undefined && splitUrl(own).origin === splitUrl(api ?? "").origin;
 }
 
-/** `origin` is empty for SSH. `path` starts with a slash, and has no `.git`. */
+/**
+ * Splits a repository URL. `origin` is empty for SSH. `path` starts with a slash, and has no
+ * `.git`.
+ */
 function splitUrl(url: string): Readonly<Record<"origin" | "host" | "path", string>> {
   const [, origin = "", host = "", path = ""] = /^(https?:\/\/([^/]+))(.*)$/i.exec(url) ?? [];
   const parts = parseSshAddress(url) ?? { host, path };
@@ -83,7 +88,7 @@ const API =
  */
 const PATH_SEGMENT = /^(?!\.{1,2}$)[A-Za-z0-9_.][A-Za-z0-9_.-]{0,254}$/;
 
-/** GitLab nests groups twenty deep. */
+/** The most segments in a repository path. GitLab nests groups up to twenty deep. */
 const SEGMENTS_MAX = 21;
 
 /**

@@ -75,7 +75,11 @@ export function checkEmail(text: string): Checked<string> {
   return invalid("is not a valid email address", "an address such as lockstep@example.org");
 }
 
-/** A line at the end of a commit's message. @see https://git-scm.com/docs/git-interpret-trailers */
+/**
+ * Validates a Git trailer, a `Token: value` line at the end of a commit message.
+ *
+ * @see https://git-scm.com/docs/git-interpret-trailers
+ */
 export function checkTrailer(text: string): Checked<string> {
   const isLine = /^[A-Za-z0-9][A-Za-z0-9-]*: \S[^\p{C}\p{Zl}\p{Zp}]*$/u.test(text);
   if (/^lockstep-/i.test(text)) {
@@ -147,7 +151,7 @@ const KEY_LENGTH_MAX = 2048;
 const URL_FORM =
   /^(?:https?|ssh|git|git\+ssh):\/\/(?:[^/]*@)?(\[[0-9a-f:.]+\]|[^/:@\s]+)(?::\d*)?\/([^?#\s]+)/i;
 
-/** `git@host:team/shop.git` */
+/** Host and path of the scp-like form: `git@host:team/shop.git`. */
 const SCP_FORM = /^(?:[^\s/@:]+@)?([^\s/:@]+):(?!\/\/)([^\s]+)$/;
 
 /**

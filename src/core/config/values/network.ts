@@ -33,7 +33,10 @@ export function parseListen(text: string): Listen | undefined {
 const HOST_AND_PORT =
   /^(?:\[(?<six>[0-9A-Fa-f.]*:[0-9A-Fa-f:.]{1,44})\]|(?<name>[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?))(?::(?<port>[1-9]\d{0,4}))?$/;
 const DOTTED_QUAD = /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.|$)){4}$/;
-/** A host whose last part is a number is an IPv4 address in one of its many spellings. */
+/**
+ * Matches a host whose last part is a number. Resolvers read it as an IPv4 address, also in forms
+ * such as `0x7f.1`.
+ */
 const NUMERIC_END = /(?:^|\.)(?:\d+|0[xX][0-9A-Fa-f]*)$/;
 
 /**
@@ -59,7 +62,10 @@ function checkName(name: string): string {
   return isName ? name : "";
 }
 
-/** The URL of a notification receiver. Its path is often a secret, so no error repeats it. */
+/**
+ * Validates the URL of a notification receiver. Errors never quote it, because its path is often a
+ * secret.
+ */
 export function checkReceiverUrl(text: string): Checked<string> {
   const form = /^(https?):\/\/([\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?(?:[/?][!-~]{0,2048})?$/i;
   const [, scheme, host = "", port = "0"] = form.exec(text) ?? [];

@@ -4,7 +4,9 @@ interface Field {
   readonly name: string;
   readonly min: number;
   readonly max: number;
-  /** Names of the values from `min` on: the first three letters or the whole word. */
+  /**
+   * Lower-case names for the values, starting at `min`. Their first three letters are accepted too.
+   */
   readonly words: readonly string[];
 }
 

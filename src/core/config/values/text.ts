@@ -97,7 +97,7 @@ function checkKind(text: string): Checked<string> {
   return invalid("is not a valid kind", "Kind or Kind.group, such as Deployment.apps or ConfigMap");
 }
 
-/** A kind, `*.group` or `Kind.*.group`. */
+/** Validates a kind, or a pattern: `*.group` or `Kind.*.group`. */
 function checkKindPattern(text: string): Checked<string> {
   const checked = checkKind(text.replace(/^(?:\w+\.)?\*\./, "Kind."));
   return checked.ok ? { ok: true, value: text } : checked;
@@ -145,9 +145,10 @@ const NAME = /^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$/;
 const PREFIX = /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/;
 
 /**
- * The key of a label that makes the agent skip an object.
+ * Validates the key of a label that makes the agent skip an object.
  *
- * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#syntax-and-character-set
+ * @see
+ * https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#syntax-and-character-set
  */
 function checkSkipLabel(text: string): Checked<string> {
   const parts = text.split("/");
@@ -160,7 +161,10 @@ function checkSkipLabel(text: string): Checked<string> {
   );
 }
 
-/** A field of `secrets.references`. One `**` at most keeps the search linear in the size of the object. */
+/**
+ * Validates a field pattern of `secrets.references`. Only one `**` is allowed, which keeps the
+ * search linear in the size of the object.
+ */
 export function checkFieldPattern(text: string): Checked<string> {
   const steps = text.split(".");
   const names = steps.filter((step) => step !== "**");

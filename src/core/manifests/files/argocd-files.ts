@@ -5,10 +5,13 @@ import type { Problem } from "../../model/base/problem.ts";
 import { isJsonObject, type Json } from "../../model/object/json.ts";
 import { parseYaml } from "../yaml/parser.ts";
 
-/** Anywhere in a file of a directory source, it makes Argo CD skip that file. */
+/** Argo CD skips any file of a directory source that contains this marker. */
 export const SKIP_MARKER = "+argocd:skip-file-rendering";
 
-/** Argo CD merges these into an Application's source. Image Updater commits new versions to them. */
+/**
+ * Matches the override files that Argo CD merges into an Application's source. Argo CD Image
+ * Updater commits new versions to them.
+ */
 export const OVERRIDE_FILE = /(?:^|\/)\.argocd-source(?:-[^/]+)?\.yaml$/;
 
 /** Argo CD ignores these keys in an override file. */
@@ -20,7 +23,10 @@ const DESTINATIONS: ReadonlyMap<string, string> = new Map([
   ["directory", ".lockstepignore"],
 ]);
 
-/** Rendering without the overrides would silently undo them, for example roll an image back. */
+/**
+ * Reports an override file that has settings. Rendering without them would silently undo them, for
+ * example by rolling an image back.
+ */
 export function checkOverrideFile(path: string, text: string): readonly Problem[] {
   const [document] = parseYaml(text);
   const keys = Object.entries(isJsonObject(document?.value) ? document.value : {})

@@ -9,7 +9,7 @@ import {
 /** A value that SOPS encrypted. It looks the same in YAML, JSON, dotenv, INI and binary files. */
 export const CIPHERTEXT = /ENC\[AES256_GCM,data:[\w+/=]*,iv:[\w+/=]{16}/;
 
-/** The start of such a value in base64, at each of the three byte offsets. */
+/** Matches the start of SOPS ciphertext in base64, at each of the three byte offsets. */
 const ENCODED_CIPHERTEXT =
   /RU5DW0FFUzI1Nl9HQ00sZGF0|TkNbQUVTMjU2X0dDTSxkYXRh|Q1tBRVMyNTZfR0NNLGRhdGE6/;
 

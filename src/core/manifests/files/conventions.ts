@@ -1,6 +1,6 @@
 import type { Warning } from "../manifest.ts";
 
-/** The tools whose rules for excluding files a stack can follow: `source.conventions`. */
+/** The values of `source.conventions`: the tools whose file exclusion rules a stack can follow. */
 export const CONVENTIONS = ["flux", "argocd"] as const;
 
 export type Conventions = (typeof CONVENTIONS)[number];

@@ -23,8 +23,8 @@ const DEFAULT_RULES: readonly FluxRule[] = [
 ].flatMap((group) => group.split(" ").map((pattern) => ({ pattern, folder: "." })));
 
 /**
- * The rule that excludes each path, for those that have one. The last matching rule wins, and deeper files come later.
- * Unlike in Git, `!` brings back a file below an excluded folder.
+ * Maps each excluded path to the rule that excludes it. The last matching rule wins, and rules from
+ * deeper files come later. Unlike in Git, `!` re-includes a file below an excluded folder.
  *
  * @param ignoreFiles - The text of each `.sourceignore`, by its path.
  */

@@ -24,7 +24,7 @@ const MANIFEST_FILE = /\.(?:yaml|yml|json)$/i;
 export const KUSTOMIZATION_FILE = /(?:^|\/)(?:kustomization\.ya?ml|Kustomization)$/;
 
 interface SelectOptions {
-  /** File names that give a whole folder to a renderer, such as `Chart.yaml`. */
+  /** File names that assign a whole folder to a renderer, such as `Chart.yaml`. */
   readonly markers: readonly string[];
   /** The stack's folder or its only file; `.` for the repository's root. */
   readonly path: string;
@@ -45,13 +45,16 @@ export interface Selection {
   readonly plain: readonly SelectedFile[];
   /** The marker file of each folder that is built on its own. */
   readonly builds: readonly SelectedFile[];
-  /** Files that no renderer reads. Their content decides whether they hold pruning. */
+  /**
+   * Files that no renderer reads. They hold pruning if their content looks as if it defines
+   * objects.
+   */
   readonly unclaimed: readonly SelectedFile[];
   /** Argo CD's override files in the folders that are read or built on their own. */
   readonly overrides: readonly SelectedFile[];
-  /** Input that is not read and holds pruning. */
+  /** Entries that cannot be read, such as submodules. They hold pruning. */
   readonly unread: readonly SkippedInput[];
-  /** If there are any errors, the other files are read only to report more errors. */
+  /** Validation errors. If there are any, the files are read only to report more errors. */
   readonly problems: readonly Problem[];
 }
 
@@ -82,8 +85,9 @@ export function isTextNeeded({ path, kind }: TreeEntry): boolean {
 }
 
 /**
- * Accounts for every entry under the stack's path. Only ignored and inert files are dropped without a trace.
- * Inside a kustomization or a chart, that tool decides which files count.
+ * Classifies every entry under the stack's path. Only ignored files, and those that cannot define
+ * objects, are dropped silently. Inside a kustomization or a chart, that tool decides
+ * which files count.
  */
 export function selectFiles(entries: readonly TreeEntry[], options: SelectOptions): Selection {
   const tree = new SourceTree(entries, options.textOf);
@@ -136,7 +140,10 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
   };
 }
 
-/** The outermost build file decides which tool owns a folder. Beside a chart, a kustomization wins. */
+/**
+ * Finds the folders that a tool builds. The outermost build file decides which tool that is. If a
+ * folder has both a chart and a kustomization, the kustomization wins.
+ */
 function findBuilds(
   files: readonly SelectedFile[],
   built: ReadonlySet<string>,
@@ -249,7 +256,7 @@ function checkLimit(count: number, max: number, noun: string): readonly Problem[
   return count > max ? [{ where: ".", what: `the stack has ${count} ${noun}`, expected }] : [];
 }
 
-/** Lists files to skip, in `.gitignore` syntax. */
+/** The file that lists paths to skip, in `.gitignore` syntax. */
 const IGNORE_FILE = ".lockstepignore";
 
 /**
@@ -293,11 +300,11 @@ export function findIgnored(
 
 /** Which of the folders with a kustomization are built. */
 interface KustomizeChoice {
-  /** Sorted. */
+  /** The folders that are built on their own, sorted. */
   readonly roots: readonly string[];
   /**
-   * Kustomizations that are never built, because they are inside another one that does not refer to
-   * them. Sorted.
+   * The kustomizations that are never built, sorted. Each is inside another kustomization that does
+   * not refer to it.
    */
   readonly unused: readonly string[];
 }
@@ -306,10 +313,10 @@ interface KustomizeChoice {
 const REFERENCES = ["resources", "bases", "components", "generators", "transformers"] as const;
 
 /**
- * Decides which kustomizations are built on their own. One that another refers to is built as part
- * of it. One inside another's folder is left to that parent, unless it refers to the parent (an
- * overlay below its base). Kustomizations that refer to each other are all roots, so that kustomize
- * reports the cycle.
+ * Decides which kustomizations are built on their own. A referenced kustomization is built as part
+ * of its referrer. A nested one is not a root, unless it refers to its parent (an overlay below its
+ * base). Kustomizations that refer to each other are all roots, so that kustomize reports the
+ * cycle.
  *
  * @param kustomizations - The text of each kustomization, by folder. At most `KUSTOMIZATIONS_MAX`.
  * @see https://kubectl.docs.kubernetes.io/references/kustomize/kustomization/
@@ -335,7 +342,8 @@ function chooseKustomizeRoots(
 }
 
 /**
- * For each folder, those that it refers to, directly or not. It includes itself only in a cycle.
+ * For each folder, the folders that it refers to, directly or indirectly. A folder includes itself
+ * only in a cycle.
  */
 type Reachable = ReadonlyMap<string, ReadonlySet<string>>;
 

@@ -1,13 +1,13 @@
 import type { Parsed } from "../../model/base/problem.ts";
 
-// A standard global of every runtime, which the ECMAScript type library does not declare.
+// TextDecoder is a global in every runtime, but the ECMAScript type library does not declare it.
 declare const TextDecoder: new (
   encoding: string,
   options?: { readonly fatal: boolean },
 ) => { decode(bytes: Uint8Array): string };
 
 export interface DecodedText {
-  /** Without a leading byte order mark. Invalid bytes are replaced with U+FFFD. */
+  /** The text without a leading byte order mark. Invalid bytes are replaced with U+FFFD. */
   readonly text: string;
   /** The line of the first invalid byte, if there is one. */
   readonly invalidLine?: number;

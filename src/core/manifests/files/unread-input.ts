@@ -1,5 +1,6 @@
-// Input that was not understood may still define objects, so it holds pruning. This module decides what is known to
-// define none. Everything else gets a `fault` in its `SkippedInput` entry.
+// Input that Lockstep cannot read may still define objects, so it holds pruning. This module
+// decides which files certainly define none. All others get a `fault` in their `SkippedInput`
+// entry.
 
 import type { Problem } from "../../model/base/problem.ts";
 import { isJsonObject, type Json } from "../../model/object/json.ts";
@@ -10,7 +11,10 @@ import { decodeText } from "./text-encoding.ts";
 
 const LFS_POINTER = "version https://git-lfs";
 
-/** Documentation, programs, media and key stores. They may quote a manifest, but no GitOps tool deploys them. */
+/**
+ * File extensions of documentation, programs, media and key stores. Such files may quote a
+ * manifest, but no GitOps tool deploys them.
+ */
 const INERT_EXTENSIONS: ReadonlySet<string> = new Set(
   [
     "md mdx markdown rst adoc html css pdf doc docx xls xlsx ppt pptx odt ods odp ipynb patch diff",
@@ -22,7 +26,10 @@ const INERT_EXTENSIONS: ReadonlySet<string> = new Set(
 const INERT_NAME =
   /(?:^|\/)(?:(?:readme|license|changelog|notes|notice)(?:\.txt)?|(?:make|docker|jenkins|just|tilt|vagrant)file|thumbs\.db)$/i;
 
-/** Languages that compute manifests: their text need not contain any key of an object. */
+/**
+ * Extensions of languages that generate manifests. Their source need not contain `apiVersion` or
+ * `kind`.
+ */
 const GENERATOR = /\.(?:jsonnet|libsonnet|cue|dhall|pkl|ncl|k|star)$/i;
 const ARMORED = /^-----BEGIN (?:AGE ENCRYPTED FILE|PGP MESSAGE)|^\$ANSIBLE_VAULT;/;
 
@@ -68,7 +75,10 @@ export function explainUnreadDocument(value: Json): string | undefined {
   return isWrapper ? "it contains objects below the top level" : undefined;
 }
 
-/** A file that `path` names directly is meant to be a manifest, so not understanding it is an error. */
+/**
+ * Returns errors if `path` names a single file that could not be read. Such a file is clearly meant
+ * as a manifest.
+ */
 export function findNamedFileProblems(
   path: string,
   leftOut: readonly SkippedInput[],
@@ -81,7 +91,10 @@ export function findNamedFileProblems(
   );
 }
 
-/** Unlike a reference such as `scaleTargetRef`, an object also has metadata. */
+/**
+ * Whether the value has `apiVersion`, `kind` and `metadata`. A reference such as `scaleTargetRef`
+ * lacks `metadata`.
+ */
 export function isWholeObject(value: Json): boolean {
   return isJsonObject(value) && ["apiVersion", "kind", "metadata"].every((key) => key in value);
 }

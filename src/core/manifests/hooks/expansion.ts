@@ -11,23 +11,23 @@ import {
 } from "../hook-annotations.ts";
 import { formatLocation, type Manifest, type Warning } from "../manifest.ts";
 
-/** Each hook takes one line of the state ConfigMap. */
+/** The most hooks in a stack. Each takes one line of the state ConfigMap. */
 const HOOKS_MAX = 500;
 
-/** The name of a Job becomes a label value of its pods. */
+/** The longest hook name. A Job's name becomes a label value on its pods. */
 const NAME_LENGTH_MAX = 63;
 
 interface Expansion {
   readonly manifests: readonly Manifest[];
-  /** Objects with Argo CD's `Skip`. */
+  /** Objects with Argo CD's `Skip` hook, which are neither applied nor pruned. */
   readonly skipped: ReadonlySet<ObjectKey>;
   readonly warnings: readonly Warning[];
   readonly problems: readonly Problem[];
 }
 
 /**
- * Sets `hook` on the manifests that are hooks. A task gets one manifest for each of its phases. `generateName` becomes a
- * stable name, so each run replaces the previous one.
+ * Sets `hook` on the manifests that are hooks. A Job or Pod gets one manifest for each of its
+ * phases. `generateName` becomes a stable name, so each run replaces the previous one.
  */
 export function expandHooks(written: readonly Manifest[]): Expansion {
   const taken = new Set(written.map(({ id }) => objectKey(id)));

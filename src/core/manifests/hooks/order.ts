@@ -13,11 +13,15 @@ import type { Manifest } from "../manifest.ts";
 
 const PHASE_RANK = { pre: 0, sync: 1, post: 2 } as const;
 
-/** Sorts objects into stages. An object moves up to the stage of the first one that needs it, so hooks add no cycle. */
+/**
+ * Sorts objects into stages by phase and weight. A dependency moves to the stage of its earliest
+ * dependent, so that hook order cannot create a cycle.
+ */
 export function orderHooks(manifests: readonly Manifest[], found: readonly Edge[]): HookOrder {
   const slots = rankSlots(manifests);
   const hooks = new Set(slots.filter(({ hook }) => hook !== undefined).map(({ key }) => key));
-  // A disruption budget that happens to select the pods of a hook must not move the hook up.
+  // A PodDisruptionBudget that happens to select a hook's pods must not move the hook to an earlier
+  // stage.
   const kept = found.filter(
     (edge) =>
       !(isFoundByLabels(edge) && hooks.has(objectKey(edge.target))) &&
@@ -55,7 +59,10 @@ function rankSlots(manifests: readonly Manifest[]): readonly RolloutPosition[] {
   );
 }
 
-/** A depth-first walk without recursion, because a chain of dependencies can be as long as the stack. */
+/**
+ * Removes an object and its transitive dependencies from `unplaced`, and returns them with
+ * dependencies first. It does not recurse, because a chain can be as long as the stack.
+ */
 function takeWithDependencies(
   root: RolloutPosition,
   unplaced: Map<ObjectKey, RolloutPosition>,
@@ -75,7 +82,10 @@ function takeWithDependencies(
   return taken;
 }
 
-/** A hook needs the permissions of its ServiceAccount, though it never names the bindings. An explicit order wins. */
+/**
+ * Adds edges from each hook to the bindings of its ServiceAccount, which it needs but never names.
+ * Bindings with an explicit order are left alone.
+ */
 function findBindingEdges(edges: readonly Edge[], hooks: ReadonlySet<ObjectKey>): readonly Edge[] {
   const ordered = new Set(
     edges
@@ -111,10 +121,10 @@ function isBinding({ kind }: ObjectId): boolean {
 }
 
 /**
- * The edges that enforce the hook order: at most four for each object. Hooks form a chain, and
- * other objects attach to the links before and after their stage. A gate checks only its direct
- * target, so finished hooks must be left out of the chain. Tasks form a second chain, so that a
- * ready support object cannot let a change pass an unfinished task.
+ * The edges that enforce the hook order: at most four for each object. Hooks form a chain, and each
+ * other object is ordered between the hooks before and after its stage. A gate checks only its
+ * direct target, so finished hooks are left out. Jobs and Pods form a second chain, so that a ready
+ * support object cannot let a change overtake an unfinished Job.
  */
 export function findHookEdges(
   { stages }: HookOrder,
@@ -148,7 +158,8 @@ function chain(
 
 function edgeOf(dependent: RolloutPosition, target: RolloutPosition): Edge {
   const { hook } = target;
-  // Helm only waits for tasks, Argo CD only between waves, and a claim may stay Pending until a pod uses it.
+  // Existence is enough in three cases: Helm waits only for Jobs and Pods, Argo CD waits only
+  // between waves, and a claim may stay Pending until a pod uses it.
   const isExistenceEnough =
     kindKey(target.id) === "PersistentVolumeClaim" ||
     (hook?.isTask === false && (hook.tool === "helm" || dependent.stage === target.stage));

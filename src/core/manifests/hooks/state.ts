@@ -3,13 +3,13 @@ import type { HookOperation } from "../hook-annotations.ts";
 /** An annotation on the state ConfigMap. Each new value retries the failed hooks once. */
 export const RETRY_KEY = "lockstep.dev/retry-hooks";
 
-/** `lost`: the task was deleted before its outcome was seen. */
+/** The states of a run. `lost`: the Job or Pod was deleted before its outcome was observed. */
 const STATUSES = ["pending", "running", "complete", "failed", "lost"] as const;
 
 /** The latest run of one hook. */
 export interface Run {
   readonly status: (typeof STATUSES)[number];
-  /** The task's run annotation, or the uid of a task that was applied without one. */
+  /** The run annotation of the Job or Pod, or its uid if it was applied without that annotation. */
   readonly id: string;
   /** Digest of the desired content that the run is for. */
   readonly content: string;
@@ -24,7 +24,7 @@ export interface HookState {
   readonly content: string;
   /** Digest of the last retry request. */
   readonly retry: string;
-  /** By object key. */
+  /** The latest run of each hook, by object key. */
   readonly runs: ReadonlyMap<string, Run>;
 }
 
@@ -39,7 +39,7 @@ export function renderHookState({ occasion, content, retry, runs }: HookState): 
   return [`${occasion} ${content} ${retry}`, ...lines].join("\n");
 }
 
-/** Malformed lines are ignored. */
+/** Parses the result of `renderHookState`. Malformed lines are ignored. */
 export function parseHookState(text: string): HookState | undefined {
   const [head = [], ...lines] = text.split("\n").map((line) => line.split(" "));
   const [occasion, content = "", retry = ""] = head;

@@ -6,7 +6,10 @@ import type { Run } from "./state.ts";
 
 const RUN_KEY = "lockstep.dev/hook-run";
 
-/** A finished Job must outlive an outage of the agent, or its outcome is lost. The agent enforces shorter TTLs itself. */
+/**
+ * The lowest TTL that is sent for a hook Job. A finished Job must outlive an agent outage, or its
+ * outcome is lost. The agent enforces shorter TTLs itself.
+ */
 const TTL_SECONDS_MIN = 7 * 24 * 60 * 60;
 
 const START_ERRORS: ReadonlySet<string> = new Set([

@@ -3,22 +3,27 @@ import { base64Of, decodeBytes } from "../../model/base/encoding.ts";
 import { maskValue } from "../../model/object/credentials.ts";
 import { type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
 
-/** Shorter values occur in ordinary words. Values are indexed by this many of their first characters. */
+/**
+ * The shortest value that is masked for the stack that owns it. Shorter ones occur in ordinary
+ * words. Also the prefix length of the index.
+ */
 const OWN_LENGTH_MIN = 4;
 
 /**
- * The minimum for other stacks' values and for messages. Shorter ones are mostly words such as
- * `admin`.
+ * The shortest value that is masked for other stacks and in messages. Shorter ones are mostly words
+ * such as `admin`.
  */
 const SHARED_LENGTH_MIN = 8;
 
-/** Of a longer value, only the start is kept. A multiple of four, so that base64 stays valid. */
+/**
+ * Longer values are truncated to this length. It is a multiple of four, so that base64 stays valid.
+ */
 const VALUE_LENGTH_MAX = 64 * 1024;
 
 /** The limit on all values together, in characters. The oldest are evicted first. */
 const TOTAL_LENGTH_MAX = 16 * 1024 * 1024;
 
-/** What delimits a value in a URL or a configuration file. */
+/** The characters that delimit a value in a URL or a configuration file. */
 const DELIMITERS = /[\s"'=:@,;&<>]+/;
 
 /**
@@ -57,7 +62,7 @@ export class KnownSecrets {
     for (const value of values) this.#addValue(stack, value);
   }
 
-  /** The values in a text that a stack must withhold. */
+  /** The secret values in a text that must be masked in this stack's output. */
   findIn(text: string, stack: string): readonly string[] {
     const found: string[] = [];
     for (let start = 0; start + OWN_LENGTH_MIN <= text.length; start += 1) {
@@ -126,7 +131,9 @@ export class KnownSecrets {
   }
 }
 
-/** Binary data stays in base64, which is how it would be pasted. */
+/**
+ * Decodes a Secret's base64 value. Binary data stays in base64, which is how a user would paste it.
+ */
 function decodeText(encoded: string): string {
   const bytes = decodeBytes(encoded);
   if (bytes === undefined) return encoded;
@@ -153,7 +160,7 @@ function encodingsOf(value: string): readonly string[] {
   ];
 }
 
-/** The credentials inside a URL or configuration file, which people paste on their own. */
+/** The credentials inside a URL or configuration file, which users may paste on their own. */
 function credentialsIn(value: string): readonly string[] {
   const masked = maskValue("", value);
   if (masked === value || typeof masked !== "string") return [];

@@ -5,18 +5,24 @@ import { annotationOf } from "../../model/object/live-object.ts";
 import type { Manifest } from "../manifest.ts";
 import { setField, withoutGeneratedValues } from "./generated/generated-fields.ts";
 
-/** Marks the digest of an object that holds secret values, so that they stay masked after Git drops them. */
+/**
+ * The digest prefix of an object that holds secret values. It keeps them masked after they are
+ * removed from Git.
+ */
 const SECRET_PREFIX = "secret-";
 
 const DIGEST_LENGTH = 32;
 
 export interface Digests {
   readonly plain: Digest;
-  /** For content with secret values. The key prevents offline guessing. */
+  /** A keyed digest, for content with secret values. The key prevents offline guessing. */
   readonly keyed: Digest;
 }
 
-/** Identifies the content of a manifest that its commit alone does not determine. Generated values and the mode do not count. */
+/**
+ * Sets `digest` on a manifest that depends on more than its commit. Generated values and the mode
+ * annotation are not digested.
+ */
 export function withDigest(manifest: Manifest, digests: Digests): Manifest {
   const { body, rendering } = manifest;
   if (rendering === undefined) return manifest;
@@ -35,7 +41,7 @@ export function appliedDigestOf(live: JsonObject | undefined): string | undefine
   return live === undefined ? undefined : annotationOf(live, CONTROL_KEYS.rendered);
 }
 
-/** Whether one of these versions of an object holds secret values. */
+/** Whether any of these digests belongs to a manifest with secret values. */
 export function isSensitive(...digests: readonly (string | undefined)[]): boolean {
   return digests.some((digest) => digest?.startsWith(SECRET_PREFIX) === true);
 }

@@ -54,7 +54,10 @@ export function markRendering(
   return { ok: true, value: { ...first.value, manifests: marked } };
 }
 
-/** SOPS may encrypt a whole manifest, but kinds and names appear in every output. */
+/**
+ * Removes kinds, names and namespaces from a list of decrypted values. SOPS may encrypt them, but
+ * they appear in every output.
+ */
 export function withoutIdentities(
   secrets: readonly string[],
   manifests: readonly ParsedManifest[],
@@ -67,7 +70,10 @@ export function withoutIdentities(
   return [...rest];
 }
 
-/** The second render's object for each of the first; `undefined` when they differ in more than the names of tasks. */
+/**
+ * Matches each object of the first render with its counterpart in the second. Returns `undefined`
+ * if their ids differ, except in the names of Jobs and Pods.
+ */
 function pairUp(
   first: readonly ParsedManifest[],
   second: readonly ParsedManifest[],
@@ -119,8 +125,8 @@ function withStableName(manifest: ParsedManifest, other: ParsedManifest): Parsed
 }
 
 /**
- * A checksum annotation over a generated value keeps its live value, so it no longer rolls the pods
- * when their Secret changes. Enable Lockstep's restarts instead.
+ * Enables Lockstep's restarts on a workload with a generated checksum annotation. The annotation
+ * keeps its live value, so it no longer rolls the pods when their Secret changes.
  */
 function withRestarts(body: JsonObject, generated: readonly GeneratedField[]): JsonObject {
   const hasKeptChecksum = generated.some(({ path }) =>

@@ -8,13 +8,19 @@ import { redactStored, withoutSetItem } from "../../report/documents/redaction.t
 import type { DriftStatus } from "../../report/documents/status-document.ts";
 import type { KnownSecrets } from "./known-secrets.ts";
 
-/** Any run of this many characters of a secret counts: templates split values, and servers truncate what they quote. */
+/**
+ * Any substring of this length counts as the secret, because templates split values and servers
+ * truncate what they quote.
+ */
 const FRAGMENT_LENGTH = 12;
 
-/** Shorter secrets occur inside ordinary words, so they count only as a whole word. */
+/**
+ * The shortest secret that is matched as a substring. Shorter ones occur inside ordinary words, so
+ * they match only as a whole word.
+ */
 const SUBSTRING_LENGTH_MIN = 4;
 
-/** A checksum of a secret lets a reader test guesses. */
+/** Matches a checksum. It is treated as secret, because a reader could use it to test guesses. */
 const CHECKSUM = /^[0-9a-f]{40,128}$/;
 
 /** Fields of errors, warnings and status that hold free text. */
@@ -43,7 +49,7 @@ export class SecretValues {
   readonly #words = new Set<string>();
   readonly #shared: StackSecrets | undefined;
 
-  /** @param shared Used only for live values and messages. */
+  /** @param shared The secrets of all stacks. They are masked only in live values and messages. */
   constructor(secrets: Iterable<string>, shared?: StackSecrets) {
     this.#shared = shared;
     for (const secret of new Set(secrets)) {
@@ -118,7 +124,7 @@ export class SecretValues {
     return masked;
   }
 
-  /** A copy of plain data with its free texts masked. Ids and codes stay. */
+  /** A copy of plain data with its message fields masked. Ids and codes are unchanged. */
   maskMessages<Data extends object>(data: Data): Data {
     if (this.#fragments.size === 0 && this.#shared?.known.isEmpty !== false) return data;
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only strings are replaced, by strings

@@ -30,7 +30,7 @@ export const OBJECTS_MAX = 100_000;
 const APPLY_SET_PREFIX = "applyset.kubernetes.io/";
 
 export interface AssembleOptions {
-  /** For namespaced objects without a namespace. */
+  /** The namespace for namespaced objects that name none. */
   readonly defaultNamespace: string;
   /**
    * The scopes from the cluster's discovery, consulted last. An unknown kind counts as namespaced.
@@ -52,8 +52,8 @@ export interface AssembledManifests {
 }
 
 /**
- * On errors, `rest` has the first manifest of each object. It is used to find more errors, and
- * never applied.
+ * The assembled manifests, or validation errors. With errors, it also has the first manifest of
+ * each object, which is used to find more errors and is never applied.
  */
 export type Assembly =
   | { readonly ok: true; readonly value: AssembledManifests }
@@ -205,7 +205,7 @@ function reservedObjectError(id: ObjectId): { readonly what: string; readonly ex
   };
 }
 
-/** Reading stops at the limit, so the total is unknown. */
+/** The error for exceeding `OBJECTS_MAX`. It gives no total, because reading stops at the limit. */
 export function tooManyObjects(where: string): Problem {
   return {
     where,
@@ -219,7 +219,7 @@ function firstOfEach(manifests: readonly Manifest[]): readonly Manifest[] {
   return sortedByKey([...new Map(latestFirst).values()]);
 }
 
-/** By UTF-16 units, not by locale: the order must be the same on every machine. */
+/** Sorts by object key in UTF-16 order, which unlike a locale is the same on every machine. */
 function sortedByKey(manifests: readonly Manifest[]): readonly Manifest[] {
   return manifests
     .map((manifest) => ({ manifest, key: objectKey(manifest.id) }))
@@ -317,7 +317,10 @@ function duplicatesIn(
   });
 }
 
-/** An item without its keys is skipped and left for the server to validate. */
+/**
+ * Describes a list item by its merge keys. An item without them is skipped, and left for the server
+ * to validate.
+ */
 function keyTextOf(item: Json, keys: readonly string[]): readonly string[] {
   if (!isJsonObject(item)) return [];
   const values = keys.map((key) => valueAt(item, key) ?? DEFAULTS.get(key));

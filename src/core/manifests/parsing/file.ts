@@ -49,8 +49,8 @@ export function* parseFileInSteps(
 }
 
 /**
- * Stops at the limit on errors or objects, or at the first syntax error in a file without object
- * keys.
+ * Reads the documents of a file. Stops at the limit on errors or objects, or at the first syntax
+ * error in a file without object keys.
  */
 function* readDocuments(
   file: SourceFile,
@@ -97,8 +97,8 @@ function skipFile(file: SkippedInput): ParsedFile {
 }
 
 /**
- * An unreadable file is an error only if it has object keys. Otherwise it is skipped and holds
- * pruning.
+ * Handles a file that cannot be parsed. It is an error if the file has object keys. Otherwise the
+ * file is skipped and holds pruning.
  */
 function rejectOrSkip(fault: YamlProblem, file: SourceFile, hasObjectKeys: boolean): ParsedFile {
   const problem = problemOf(fault, file, null);
@@ -214,7 +214,10 @@ function positionAt(text: string, offset: number): TextPosition {
   return { line: before.length, column: (before.at(-1) ?? "").length + 1 };
 }
 
-/** Errors in YAML itself name no field, so in a program's output they keep their line. */
+/**
+ * Formats the location of a YAML error. It names no field, so for renderer output it gives the
+ * rendered line.
+ */
 function whereOf(
   { path, isBuilt }: SourceFile,
   { line, column }: TextPosition,

@@ -43,7 +43,10 @@ const SERVER_FIELDS: readonly (readonly string[])[] = [
   ["metadata", "selfLink"],
 ];
 
-/** Requests that users put on live objects. In Git they would be repeated by every apply. */
+/**
+ * Labels and annotations that users set on live objects as requests. In Git, every apply would
+ * repeat them.
+ */
 const LIVE_ONLY: readonly (readonly ["labels" | "annotations", string])[] = [
   ["labels", CONTROL_KEYS.skip],
   ["annotations", CONTROL_KEYS.skipUntil],
@@ -62,7 +65,8 @@ const PREFIXES: readonly {
     prefix: "internal.config.kubernetes.io/",
     why: "belongs to a build tool",
   },
-  // Exports carry these. Their controllers rewrite them, so applying them would start a fight.
+  // Exported objects carry these annotations. Their controllers rewrite them, so applying them
+  // would start a fight.
   ...[
     "deployment.kubernetes.io/revision",
     "deployment.kubernetes.io/desired-replicas",
@@ -108,7 +112,10 @@ export function stripManifest(body: JsonObject): StrippedManifest {
   return { ...secret, warnings: [...warnings, ...secret.warnings] };
 }
 
-/** What generators written in Go print for an unset field: `creationTimestamp: null`, `status: {loadBalancer: {}}`. */
+/**
+ * Whether the value is what Go generators print for an unset field: `creationTimestamp: null`,
+ * `status: {loadBalancer: {}}`.
+ */
 function isZeroValue(value: Json): boolean {
   if (typeof value === "object") return value === null || Object.values(value).every(isZeroValue);
   return value === "" || value === 0 || value === false || value === "null";
@@ -172,7 +179,10 @@ function findStrippedKeys(body: JsonObject): readonly StrippedKey[] {
   return [...byPrefix, ...liveOnly];
 }
 
-/** A map that becomes empty is removed too, because Lockstep would own an empty map as a field. */
+/**
+ * Removes the keys, and any map that becomes empty, because Lockstep would own an empty map as a
+ * field.
+ */
 function withoutKeys(body: JsonObject, strippedKeys: readonly StrippedKey[]): JsonObject {
   const bare = strippedKeys.reduce((rest, { field, key }) => without(rest, [...field, key]), body);
   return strippedKeys.reduce((rest, { field }) => withoutEmpty(rest, field), bare);
@@ -188,7 +198,7 @@ function isSecret(body: JsonObject): boolean {
 }
 
 /**
- * `stringData` wins for a key that is in both.
+ * Merges `stringData` into `data`. `stringData` wins for a key that is in both.
  *
  * @see https://kubernetes.io/docs/concepts/configuration/secret/#restriction-names-data
  */
@@ -252,7 +262,8 @@ const OBJECT_LOCATIONS: readonly KeyLocation[] = [
 ];
 
 /**
- * `after` is listed only to avoid a second warning: the graph already warns about it on a template.
+ * The valid keys on a pod template. `after` is listed only to avoid a second warning: the graph
+ * builder already warns about it.
  */
 const TEMPLATE_LOCATIONS: readonly KeyLocation[] = [
   {

@@ -257,8 +257,8 @@ function isSameKey(written: string, correct: string): boolean {
 }
 
 /**
- * The first letter must match, so that real words such as `find` and `version` are not taken for
- * typos.
+ * Whether a key is a misspelling of `correct`. The first letter must match, so that real words such
+ * as `find` and `version` are not taken for typos.
  */
 function isTypoOf(written: string, correct: string): boolean {
   const key = normalizeKey(written);

@@ -38,7 +38,10 @@ export function reassemble(
   return { ...base, manifests };
 }
 
-/** A CRD sets the scope of other objects, and a hook's generated name depends on the names that are taken. */
+/**
+ * Assembles manifests in isolation, or returns `undefined` if that is unsafe: a CRD sets the scope
+ * of other objects, and a hook's generated name depends on all other names.
+ */
 function assembleAlone(
   written: readonly ParsedManifest[],
   options: AssembleOptions,

@@ -1,10 +1,10 @@
 import type { Problem } from "../../model/base/problem.ts";
 
-/** Ends one render. The checkout reports it as a validation error of the revision. */
+/** A failed render. It is reported as a validation error of the revision. */
 export class RenderError extends Error {
   override readonly name = "RenderError";
   readonly problem: Problem;
-  /** The same commit may render later, for example once a key or a program is in place. */
+  /** Whether the same commit may render later, for example once a key or a program is available. */
   readonly isTransient: boolean;
 
   constructor(problem: Problem, options: { readonly isTransient?: boolean } = {}) {

@@ -9,7 +9,7 @@ export interface RenderedFile extends SourceFile {
    * values.
    */
   readonly secondText?: string;
-  /** `path` itself is encrypted, so all of its objects are sensitive. */
+  /** Whether the file at `path` is itself encrypted, so that all of its objects are sensitive. */
   readonly isEncrypted?: boolean;
   /** The decrypted values that went into the render. Absent when nothing was decrypted. */
   readonly secrets?: readonly string[];
@@ -18,6 +18,6 @@ export interface RenderedFile extends SourceFile {
 /** The cluster's capabilities, as a chart sees them. */
 export interface Capabilities {
   readonly kubeVersion: string;
-  /** Sorted, as `apps/v1` and `apps/v1/Deployment`. */
+  /** The served APIs, sorted, in the forms `apps/v1` and `apps/v1/Deployment`. */
   readonly apiVersions: readonly string[];
 }

@@ -3,11 +3,14 @@ import type { JsonObject } from "../../model/object/json.ts";
 /** `stacks[].helm`, with defaults filled in. */
 export interface HelmSettings {
   readonly releaseName: string;
-  /** The stack was renamed, so its name may not be that of the installed release. */
+  /**
+   * Set if the stack was renamed, so that its name may differ from the installed release's and
+   * `releaseName` must be configured.
+   */
   readonly needsReleaseName?: boolean;
   /** Relative to the chart's folder, or to the repository's root with a leading `/`. Later files win. */
   readonly valuesFiles: readonly string[];
-  /** Applied after the files. */
+  /** Inline values, which override the files. */
   readonly values: JsonObject;
 }
 

@@ -6,7 +6,10 @@ import type { TextPosition, YamlDocument } from "./document.ts";
 import { parseYaml } from "./parser.ts";
 import { keyText, parseScalar } from "./scalars.ts";
 
-/** Both are below the full parser's limits, so that it alone enforces those. */
+/**
+ * Larger or deeper documents go to the full parser. Its limits are higher, so only it reports
+ * exceeded limits.
+ */
 const DOCUMENT_LENGTH_MAX = 256 * 1024;
 const DEPTH_MAX = 64;
 
@@ -98,7 +101,7 @@ class BlockReader {
     return this.#lines[this.#index] ?? "";
   }
 
-  /** Skips empty lines and comments. -1 at the end. */
+  /** Skips empty lines and comments, and returns the next line's indentation, or -1 at the end. */
   #nextIndent(): number {
     for (; this.#index < this.#lines.length; this.#index += 1) {
       const indent = indentOf(this.#line);
@@ -182,7 +185,7 @@ class Members {
     return `{${this.#json}}`;
   }
 
-  /** Returns the text after the key. */
+  /** Adds the key at the start of the text, and returns the text after it. */
   readKey(text: string): string {
     const [all, written] = KEY.exec(text) ?? [];
     if (all === undefined || written === undefined) throw UNSUPPORTED;
@@ -198,7 +201,7 @@ class Members {
   }
 }
 
-/** A quoted scalar, a word, or brackets that close on the same line. */
+/** Reads a quoted scalar, a word, or a collection in brackets that close on the same line. */
 function readFlow(text: string, depth: number): [json: string, rest: string] {
   if (text.startsWith("{") || text.startsWith("[")) return readBrackets(text, depth + 1);
   const written = (QUOTED.exec(text) ?? PLAIN_IN_FLOW.exec(text))?.[0];
@@ -233,7 +236,7 @@ function plainJson(text: string): string {
   return scalar.kind === "null" ? "null" : JSON.stringify(scalar.value);
 }
 
-/** -1 for an empty line or a comment. */
+/** The line's indentation, or -1 for an empty line or a comment. */
 function indentOf(line: string): number {
   const indent = line.search(/[^ ]/);
   return line[indent] === "#" ? -1 : indent;

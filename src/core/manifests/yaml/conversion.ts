@@ -38,8 +38,8 @@ const ALIASED_VALUES_MAX = 100_000;
 /** The most errors reported for one document. */
 const PROBLEMS_MAX = 100;
 /**
- * Maps of possibly secret strings. A nested map or list there is probably an unquoted secret, so
- * errors do not show it.
+ * Fields that hold possibly secret strings. A nested map or list there is probably an unquoted
+ * secret, so errors do not show it.
  */
 const DATA_FIELDS: ReadonlySet<Step> = new Set(["data", "stringData"]);
 
@@ -63,6 +63,7 @@ interface WalkState {
   aliasedValues: number;
   length: number;
   aliasedLengthLeft: number;
+  hasTooManyAliases: boolean;
 }
 
 /**
@@ -87,6 +88,7 @@ export function convertYaml(
     aliasedValues: 0,
     length: 0,
     aliasedLengthLeft: aliasedLengthMax,
+    hasTooManyAliases: false,
   };
   return { value: valueOf(root, undefined, walk), problems: walk.problems };
 }
@@ -149,7 +151,8 @@ function aliasValue(alias: Alias, path: Path | undefined, walk: WalkState): Json
 /** Reports the alias limit once for each document. */
 function reportTooManyAliases(alias: Alias, walk: WalkState): void {
   const expected = `at most ${String(ALIASES_MAX)} aliases in a document, for at most ${String(ALIASED_VALUES_MAX)} values and 4 MiB of text`;
-  if (walk.problems.some((problem) => problem.expected === expected)) return;
+  if (walk.hasTooManyAliases) return;
+  walk.hasTooManyAliases = true;
   report(walk, alias, { what: "too many aliases", expected });
 }
 
@@ -272,7 +275,10 @@ function jsonOf(scalar: PlainScalar, at: NodeContext): Json {
   return null;
 }
 
-/** The API server stores the bounds of an OpenAPI schema as doubles, so rounding them changes nothing. */
+/**
+ * Whether the path is a `minimum` or `maximum` in a CRD's schema. The API server stores these as
+ * doubles, so rounding changes nothing.
+ */
 function isSchemaBound(path: Path | undefined): boolean {
   if (path?.step !== "maximum" && path?.step !== "minimum") return false;
   for (let current = path.parent; current !== undefined; current = current.parent) {
@@ -319,7 +325,8 @@ function isInsideDataValue(path: Path | undefined): boolean {
 }
 
 function report(walk: WalkState, node: unknown, problem: YamlIssue): void {
-  // Warnings may use only half the limit: an unreported error would let the document through.
+  // Warnings may use only half the limit, so that they cannot crowd out the error that rejects the
+  // document.
   if (walk.problems.length >= (problem.isHarmless === true ? PROBLEMS_MAX / 2 : PROBLEMS_MAX)) {
     return;
   }

@@ -8,12 +8,15 @@ import { CST, Lexer, type YAMLError } from "yaml";
  */
 export const NEXT_JSON_OBJECT: unique symbol = Symbol("next JSON object");
 
-/** kubectl reads a text that starts like this as a stream of JSON objects. */
+/** Whether kubectl would read the text as a stream of JSON objects. */
 export function isJsonStream(text: string): boolean {
   return /^\s*\{\s*"/.test(text);
 }
 
-/** kubectl needs no space between a closing quote or bracket and a comment. */
+/**
+ * Whether kubectl accepts what the `yaml` package reports here: a comment directly after a closing
+ * quote or bracket.
+ */
 export function isTolerated(error: YAMLError): boolean {
   return error.code === "MISSING_CHAR" && error.message.startsWith("Comments must be separated");
 }

@@ -14,13 +14,16 @@ export interface YamlIssue {
   readonly what: string;
   readonly expected: string;
   /**
-   * Set if the only issue is a duplicate key. Do not show it, because it may be part of a secret
-   * value.
+   * The duplicate key, if that is the only issue. Do not show it, because it may be part of a
+   * secret value.
    */
   readonly repeatedKey?: string;
   /** The value is still unambiguous, so a warning is enough. */
   readonly isHarmless?: boolean;
-  /** A pasted character, which is the likely cause if the object turns out to be invalid. */
+  /**
+   * The issue is an invisible character from pasted text, which is the likely cause if the object
+   * is invalid.
+   */
   readonly isPasted?: boolean;
 }
 
@@ -28,9 +31,9 @@ export type YamlProblem = YamlIssue & TextPosition;
 
 /** One document of a YAML or JSON text. */
 export interface YamlDocument {
-  /** Null when `isBroken`. Values behind aliases are shared, not copied. */
+  /** The parsed value, or null if `isBroken`. Aliased values are shared, not copied. */
   readonly value: Json;
-  /** The text has a syntax error. Otherwise `problems` are about its content. */
+  /** Whether the text has a syntax error. Otherwise `problems` are about its content. */
   readonly isBroken: boolean;
   readonly problems: readonly YamlProblem[];
   /** The position of the key or item at `steps`, or of its nearest written parent. */
@@ -38,8 +41,8 @@ export interface YamlDocument {
 }
 
 /**
- * The offset in the text of the key or item at `steps` below a YAML node, or of the nearest parent
- * that is written there (a merged key and the inside of an alias are written elsewhere).
+ * The text offset of the key or item at `steps` below a YAML node. For a merged key or the inside
+ * of an alias, it is the offset of the nearest parent.
  */
 export function locateNode(root: unknown, steps: readonly Step[]): number {
   let current = root;

@@ -17,11 +17,14 @@ import { explainPastedLine, findOddSpaces } from "./pasted-text.ts";
 
 /** The deepest nesting of maps and lists. */
 const DEPTH_MAX = 256;
-/** The parser's stack also holds the document and a scalar. The rest is a safety margin. */
+/**
+ * The limit on the parser's stack, which also holds the document and a scalar. The remainder is a
+ * safety margin.
+ */
 const STACK_MAX = DEPTH_MAX + 8;
 /** The most lexemes in one document. Each takes about a kilobyte during parsing. */
 const LEXEMES_MAX = 1_000_000;
-/** The API server accepts requests of up to 3 MiB. */
+/** The size limit of one document. The API server accepts requests of up to 3 MiB. */
 const DOCUMENT_BYTES_MAX = 4 * 1024 * 1024;
 /** The most syntax errors reported for one document. Later ones often follow from the first. */
 const ERRORS_MAX = 20;
@@ -156,7 +159,10 @@ function readDocument(document: Document.Parsed, context: ParseContext): YamlDoc
   };
 }
 
-/** Where the innermost quotes or brackets around an offset open. If they are never closed, the error shows only later. */
+/**
+ * The offset at which the innermost quotes or brackets around `offset` open. The parser reports an
+ * unclosed one only at a later position.
+ */
 function findOpening(document: Document.Parsed, offset: number): number | undefined {
   let opening: number | undefined;
   visit(document, {
@@ -223,7 +229,10 @@ function tooLong(start: TextPosition, lexemesMax: number): YamlProblem {
   };
 }
 
-/** `%YAML 1.1` and `%YAML 1.2` are accepted and read the same way. */
+/**
+ * Whether the token is a directive other than `%YAML 1.1` or `%YAML 1.2`, which are read the same
+ * way.
+ */
 function isUnsupportedDirective(token: CST.Token): boolean {
   return token.type === "directive" && !/^%YAML[ \t]+1\.[12](?:[ \t]|$)/.test(token.source);
 }

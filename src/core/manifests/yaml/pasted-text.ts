@@ -1,4 +1,5 @@
-// Text from a web page, a chat or a word processor brings characters that the YAML parser's own errors do not name.
+// Text pasted from a web page, a chat or a word processor can contain characters that the YAML
+// parser's errors do not explain.
 
 import { type Document, Scalar, visit } from "yaml";
 import type { YamlIssue } from "./document.ts";
@@ -6,11 +7,10 @@ import type { YamlIssue } from "./document.ts";
 /** A space other than U+0020, or a zero-width character. */
 const ODD = String.raw`(?! )[\p{Zs}\u200B-\u200D\u2060\uFEFF]`;
 const HAS_ODD_SPACE = new RegExp(ODD, "u");
-/** In the indentation, or next to the colon of a key. */
+/** Matches an unusual space in the indentation, or next to the colon of a key. */
 const ODD_SPACE = new RegExp(String.raw`^[ -]*(?:[\w./][\w./-]*(?::|(?=.:)))?(${ODD})`, "u");
 
 const LINES_MAX = 20;
-const INVALID = "not valid YAML: ";
 
 const PATTERNS: readonly (readonly [RegExp, YamlIssue])[] = [
   [/^\s*```/, { what: "a Markdown code fence", expected: "the text between the fences only" }],
@@ -18,24 +18,36 @@ const PATTERNS: readonly (readonly [RegExp, YamlIssue])[] = [
   [/^ *\t\s*[^\s#]/, { what: "a tab used for indentation", expected: "spaces" }],
 ];
 
-/** A plainer cause of a syntax error on this line, if there is one. */
+/** Explains a syntax error on this line by a typical pasting mistake, if there is one. */
 export function explainPastedLine(line: string): YamlIssue | undefined {
+  const mistake = findMistake(line);
+  return mistake && asSyntaxError(mistake);
+}
+
+function asSyntaxError<Issue extends YamlIssue>(issue: Issue): Issue {
+  return { ...issue, what: `not valid YAML: ${issue.what}` };
+}
+
+function findMistake(line: string): YamlIssue | undefined {
   const space = ODD_SPACE.exec(line)?.[1];
-  const issue =
-    space === undefined
-      ? PATTERNS.find(([pattern]) => pattern.test(line))?.[1]
-      : { what: describeCharacter(space), expected: "an ordinary space" };
-  return issue && { ...issue, what: INVALID + issue.what };
+  return space === undefined
+    ? PATTERNS.find(([pattern]) => pattern.test(line))?.[1]
+    : { what: describeCharacter(space), expected: "an ordinary space" };
 }
 
 /**
- * Such lines may parse as part of a key or value, or cause errors on other lines. Quoted and block scalars are left
- * out, because any character may be meant there, and so are tabs, which have their own error.
+ * Finds lines with pasting mistakes, which may parse as part of a key or value, or cause errors on
+ * other lines. Quoted and block scalars are skipped, because any character is valid there. So are
+ * tabs, which have their own error.
  */
-export function findPastedLines(
+export function findPastedLines(text: string, document: Document): ReturnType<typeof findMistakes> {
+  return findMistakes(text, document, [0, text.length]).map(asSyntaxError);
+}
+
+function findMistakes(
   text: string,
   document: Document,
-  [from, to]: readonly [number, number] = [0, text.length],
+  [from, to]: readonly [number, number],
 ): readonly (YamlIssue & { readonly offset: number })[] {
   const verbatim: (readonly number[])[] = [];
   visit(document, {
@@ -49,22 +61,25 @@ export function findPastedLines(
     const offset = from + index;
     while ((verbatim[next]?.[1] ?? Infinity) <= offset) next += 1;
     if ((verbatim[next]?.[0] ?? Infinity) < offset) continue;
-    const issue = explainPastedLine(line.replace(/^\uFEFF/, ""));
+    const issue = findMistake(line.replace(/^\uFEFF/, ""));
     if (issue !== undefined && found.push({ offset, ...issue }) === LINES_MAX) break;
   }
   return found;
 }
 
-/** Warnings for a valid document: kubectl reads such a space as part of a key or value, which is seldom meant. */
+/**
+ * Warns about unusual spaces in a valid document. kubectl reads them as part of a key or value,
+ * which is seldom intended.
+ */
 export function findOddSpaces(
   text: string,
   document: Document.Parsed,
 ): ReturnType<typeof findPastedLines> {
   const [start, end] = document.range;
   if (!HAS_ODD_SPACE.test(text.slice(start, end))) return [];
-  return findPastedLines(text, document, [start, end]).map((issue) => ({
+  return findMistakes(text, document, [start, end]).map((issue) => ({
     ...issue,
-    what: `${issue.what.replace(INVALID, "")} is read as part of a key or value`,
+    what: `${issue.what} is read as part of a key or value`,
     isHarmless: true,
     isPasted: true,
   }));

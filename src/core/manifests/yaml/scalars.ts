@@ -24,15 +24,19 @@ const FALSES: ReadonlySet<string> = new Set(
 const NOT_FINITE = /^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/;
 const INTEGER = /^([-+]?)(?:(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO][0-7]+)|0([0-7]+)|(0|[1-9][0-9]*))$/;
 const FLOAT = /^[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?$/;
-/** kubectl reads hexadecimal, octal and binary integers only up to 64 bits. */
+/**
+ * The exclusive limit for hexadecimal, octal and binary integers. kubectl reads larger ones as
+ * strings.
+ */
 const UINT64_LIMIT = 2n ** 64n;
 const EXACT_INTEGER_MAX = 2n ** 53n;
 
 /**
- * Reads a scalar without quotes as kubectl does: YAML 1.1's words and octals, 1.2's `0o`, and no
- * sexagesimals or dates (they stay text). Measured against kubectl, not derived from a specification.
+ * Parses an unquoted scalar as kubectl does: YAML 1.1 booleans and octals, and YAML 1.2's `0o`.
+ * Sexagesimals and dates stay strings. The rules were measured against kubectl, not derived from a
+ * specification.
  *
- * @see https://yaml.org/type/bool.html for the words
+ * @see https://yaml.org/type/bool.html
  */
 export function parseScalar(text: string): PlainScalar {
   if (NULLS.has(text)) return { kind: "null" };
@@ -125,7 +129,10 @@ function parseWithTag(
   };
 }
 
-/** The error does not quote the tag: a password that begins with `!` is read as one. */
+/**
+ * The error for an unknown tag. It does not quote the tag, because a password that begins with `!`
+ * is read as one.
+ */
 export const UNKNOWN_TAG = {
   what: "unknown YAML tag",
   expected: "a value without a tag, or quotes around a value that begins with `!`",

@@ -16,7 +16,10 @@ import { replacesPods } from "../../plan/result/pod-replacement.ts";
 import { type ObjectDiff, type ObjectStatus } from "../documents/status-document.ts";
 import { type DiffOptions, diffFields } from "./fields.ts";
 
-/** Compares the last applied manifest with the one in Git. `undefined` if the former is unknown. */
+/**
+ * Compares the last applied manifest with the one in Git. Returns `undefined` if the last applied
+ * manifest is unknown.
+ */
 export function diffManifests(id: ObjectId, change: PendingChange): ObjectDiff | undefined {
   const { applied, wanted, live } = change;
   return (
@@ -85,7 +88,10 @@ function diffOptions(
   return { id, served, isSensitive, mask: (text) => secrets.mask(text) };
 }
 
-/** A dry run keeps the fields of other managers that the real write first takes over and then removes. */
+/**
+ * Removes from a dry run's result the fields that the real write takes over from other managers and
+ * then removes. The dry run keeps them.
+ */
 function afterTransfer(
   dryRun: JsonObject,
   { transfer, expected }: WriteStep,

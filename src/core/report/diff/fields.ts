@@ -34,7 +34,10 @@ const NON_SECRET_FIELDS = /^\/(?:type|immutable|metadata\/labels)(?:\/|$)/;
 
 export interface DiffOptions {
   readonly id: ObjectId;
-  /** Versions of the object from the server, whose `managedFields` tell how list items are identified. */
+  /**
+   * Versions of the object from the server. Their `managedFields` show how list items are
+   * identified.
+   */
   readonly served: readonly (JsonObject | undefined)[];
   /** True if any value may be secret. */
   readonly isSensitive: boolean;
@@ -103,7 +106,10 @@ function contentOf(object: JsonObject): JsonObject {
   };
 }
 
-/** Recurses, because pod templates carry the digests of their Secrets. */
+/**
+ * Removes Lockstep's own labels and annotations at any depth, because pod templates carry the
+ * digests of their Secrets.
+ */
 function withoutBookkeeping(object: JsonObject): JsonObject {
   return Object.fromEntries(
     Object.entries(object).flatMap(([key, value]): [string, Json][] => {

@@ -7,7 +7,10 @@ import { type FieldDiff } from "../documents/status-document.ts";
 
 const LINE_LENGTH_MAX = 240;
 const CONTEXT_LINES = 2;
-/** A line diff takes quadratic time, so values that differ in more lines are shown as replaced. */
+/**
+ * The most differing lines in a line diff, which takes quadratic time. Beyond that, the value is
+ * shown as replaced.
+ */
 const EDITS_MAX = 500;
 
 /**

@@ -17,7 +17,10 @@ import {
   summarizeReview,
 } from "./review.ts";
 
-/** Fits a comment on every forge; GitHub has the lowest limit, 65,536. */
+/**
+ * The length limit of a plan, so that it fits a comment on every forge. GitHub has the lowest
+ * limit, 65,536.
+ */
 export const MARKDOWN_LENGTH_MAX = 60_000;
 const ROWS_MAX = 200;
 const LINES_MAX = 200;
@@ -101,7 +104,7 @@ function listTables(review: Review): readonly Table[] {
   ];
 }
 
-/** For failures that are not blockers. */
+/** Titles for failures that are not blockers. Those of blockers are in `REASONS`. */
 const FAILURE_TITLES: ReadonlyMap<string, string> = new Map([
   ["validation", "Invalid file"],
   ["immutable", "Immutable field"],
@@ -140,14 +143,14 @@ function waitsText({ id, blockers }: ObjectStatus, { name }: Review): string {
 }
 
 /**
- * Escapes runs of backticks so that no line can close the code block. Forges differ in where they
- * accept a fence.
+ * Renders a diff as a code block. Runs of backticks are escaped so that no line can close the
+ * block, because forges differ in where they accept a fence.
  */
 function renderDiff(name: string, lines: readonly string[]): string {
   const code = lines.map((line) =>
     breakCommands(line)
       .replaceAll(/(?<=``)`/g, "\\u0060")
-      // GitLab takes a line that starts with a slash for a command.
+      // GitLab treats a line that starts with a slash as a quick action.
       .replace(/^ (?= *\/)/, "·"),
   );
   const block = ["```diff", ...code, "```"].join("\n");

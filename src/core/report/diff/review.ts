@@ -20,13 +20,13 @@ export interface Failure {
 /** A plan, arranged for a reviewer. */
 export interface Review {
   readonly name: ObjectNamer;
-  /** In rollout order. */
+  /** The objects that change, in rollout order. */
   readonly changes: readonly ObjectStatus[];
   readonly orphans: StackStatus["orphans"];
   readonly failures: readonly Failure[];
-  /** Markdown. */
+  /** Paragraphs of Markdown to show above the tables. */
   readonly notes: readonly string[];
-  /** Replaces the counts where they are not known. */
+  /** Text to show instead of the counts, if those are unknown. */
   readonly summary?: string;
 }
 
@@ -48,7 +48,7 @@ export function reviewPlan(status: StackStatus): Review {
 
 function findFailures(status: StackStatus): readonly Failure[] {
   const name = nameObjects(status);
-  // The error of one member spells out the whole cycle.
+  // Every member of a cycle has an error that lists the whole cycle, so only the first is kept.
   const repeated = new Set(status.cycles.flatMap((ids) => ids.filter((id) => id !== ids[0])));
   const limited = status.orphans.find(({ confirm }) => confirm !== undefined);
   return [
@@ -73,15 +73,15 @@ function findFailures(status: StackStatus): readonly Failure[] {
 }
 
 /**
- * `NotServed` fails only for the object itself: a blocker that names a CRD of the same commit ends
- * when that CRD is applied.
+ * Whether a blocker is listed under "Would fail". `NotServed` is listed only for the object itself:
+ * a blocker that names a CRD of the same commit clears when that CRD is applied.
  */
 function isFailing({ reason, to }: BlockerStatus, id: string): boolean {
   const { failsPreview } = reasonInfo(reason);
   return failsPreview === "always" || (failsPreview === "own-object" && to === id);
 }
 
-/** The members of a deadlock all have the same error. */
+/** The failures without duplicates. All members of a deadlock have the same error. */
 export function distinctFailures({ failures }: Review): readonly Failure[] {
   return uniqueBy(failures, ({ where, code, message }) =>
     code === "Deadlock" ? message : where + message,

@@ -7,7 +7,7 @@ const adopted = z.object({
   path: z.string(),
   /** The value that the file now has; null if the field is removed. */
   live: redacted,
-  /** `shop/web.yaml:12` */
+  /** The location of the edit: `shop/web.yaml:12`. */
   where: z.string(),
 });
 
@@ -38,7 +38,7 @@ export type StackAdoption = Published<typeof stackAdoption>;
 export const adoptionDocumentSchema = z.object({
   /** True if the edits were only planned and no file was written. */
   dryRun: z.boolean(),
-  /** The working tree, as typed or found. */
+  /** The working tree that was given as an argument or detected. */
   folder: z.string(),
   stacks: z.array(stackAdoption),
 });

@@ -5,9 +5,7 @@ const consumer = z.object({
   id: z.string(),
   /** Where the pod template refers to the Secret or ConfigMap. */
   places: z.array(z.string()),
-  /**
-   * What a change of the content does: the pods restart, the next run reads it, or nothing happens.
-   */
+  /** What happens when the content changes: the pods restart, the next run reads it, or nothing. */
   effect: z.enum(["restart", "next-run", "none"]),
   /** What causes the effect, or why there is none. */
   why: z.string(),
@@ -19,7 +17,7 @@ const stackConsumers = z.object({
   name: z.string(),
   /** The id of the Secret or ConfigMap. */
   id: z.string(),
-  /** The result of a fresh read. */
+  /** Whether the Secret or ConfigMap exists, according to a fresh read. */
   source: z.enum(["present", "absent", "unreadable"]),
   /** Sorted by object key. */
   consumers: z.array(consumer),

@@ -17,7 +17,7 @@ const explanation = z.object({
 const difference = driftSchema.extend({
   /** `present`: still in the cluster. `past`: reverted earlier. */
   state: z.enum(["present", "past"]),
-  /** Whether it makes `lockstep drift` end with exit code 1. */
+  /** Whether it causes `lockstep drift` to exit with code 1. */
   open: z.boolean(),
   words: explanation,
 });

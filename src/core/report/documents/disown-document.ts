@@ -16,7 +16,7 @@ const stackDisown = z.object({
   disowned: z.array(z.string()),
   /** The disowned workloads that still carry Wave's finalizer. */
   finalizers: z.array(z.string()),
-  /** Owners in Wave's format that stay, because they are not workloads of this stack. */
+  /** Owners that Wave added and that stay, because they are not workloads of this stack. */
   kept: z.array(z.string()),
 });
 export type StackDisown = Published<typeof stackDisown>;

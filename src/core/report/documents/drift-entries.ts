@@ -36,12 +36,16 @@ export function findDriftTime({
   return seenAt === "" ? undefined : { kind: "seen", time: seenAt };
 }
 
-/** Newest first, and drift without a time last. RFC 3339 times sort as text, to the second. */
+/**
+ * Orders newest first, and drift without a time last. RFC 3339 times sort as text, to the second.
+ */
 export function compareNewest(a: DriftStatus, b: DriftStatus): number {
   return compareUtf16(findDriftTime(b)?.time ?? "", findDriftTime(a)?.time ?? "");
 }
 
-/** Reports omit the time of the next revert, because it changes without any new drift. */
+/**
+ * Removes the time of the next revert. Reports omit it, because it changes without any new drift.
+ */
 export function withoutRevertTime<Entry extends { readonly nextRevertAt?: string }>(
   entry: Entry,
 ): Omit<Entry, "nextRevertAt"> {

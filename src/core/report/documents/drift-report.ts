@@ -45,7 +45,10 @@ export const driftReportSchema = z.object({
   drift: z.enum(["found", "none"]),
   /** Sorted by identity: object, path, manager and live value. */
   entries: z.array(entry),
-  /** Entries left out because a report holds at most 1,000 and 2 MiB of them; the newest are kept. */
+  /**
+   * The number of entries left out. A report holds at most 1,000 entries and 2 MiB of them, and
+   * keeps the newest.
+   */
   dropped: z.int(),
   /**
    * The number of items omitted from each other list, by name. Each holds at most 1,000 items and

@@ -13,7 +13,7 @@ export interface Notification {
   readonly event: NotificationEvent;
   readonly stack: string;
   readonly commit: string;
-  /** Holds no text from the cluster or from manifests. */
+  /** A one-line summary, without text from the cluster or from manifests. */
   readonly summary: string;
   /** Untrusted text: one line for each object or error. */
   readonly details: readonly string[];

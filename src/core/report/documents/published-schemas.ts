@@ -12,7 +12,10 @@ export const unadoptedReason = z.enum(UNADOPTED_REASONS);
 /** The output type of a schema, deeply read-only. */
 export type Published<Schema extends z.ZodType> = Immutable<z.output<Schema>>;
 
-/** JSON values are read-only already, and a redacted one must keep its brand. */
+/**
+ * A deeply read-only type. JSON values are read-only already, and redacted values must keep their
+ * brand.
+ */
 type Immutable<Value> = Json extends Value
   ? Value
   : Value extends RedactedValue

@@ -27,8 +27,8 @@ const BYTES_MAX = 1024;
 const DEPTH_MAX = 32;
 
 /**
- * Fields of a Secret that hold no secret data. Annotations can, because some tools store a copy of
- * the object there.
+ * Fields of a Secret that hold no secret data. Annotations are not listed, because some tools store
+ * a copy of the object there.
  */
 const NON_SECRET_FIELDS: ReadonlySet<string> = new Set(["apiVersion", "kind", "type", "immutable"]);
 
@@ -43,7 +43,7 @@ export function redactValue(
 ): RedactedValue {
   if (value === undefined) return null;
   const isSecret = location.id.kind === "Secret" && location.id.group === "";
-  // The number of replicas shows in every rollout anyway.
+  // The replica count is not hidden, because every rollout reveals it anyway.
   if (location.isSensitive === true && location.path !== "/spec/replicas") {
     return redactStored(WITHHELD);
   }

@@ -18,7 +18,9 @@ const phase = z.enum([
 ]);
 export type Phase = z.output<typeof phase>;
 
-/** `recreate`: the object is deleted, and created again once it is gone. */
+/**
+ * What a pass does with an object. `recreate`: it is deleted, and created again once it is gone.
+ */
 const objectAction = z.enum([
   "apply",
   "recreate",
@@ -40,7 +42,7 @@ export type PlannedWrite = z.output<typeof writes>[number];
 
 const mode = z.enum(MODES);
 
-/** A diff masks its values itself, so they are typed as plain JSON. */
+/** A value in a diff. It is typed as plain JSON, because diffs do their own masking. */
 const diffValue: z.ZodType<Json> = redacted;
 
 /** A field that changes. Secret values are masked. */
@@ -149,7 +151,10 @@ const object = z.object({
   mode: mode.exactOptional(),
   /** Where the mode is set: on the object, for its kind or for the stack. */
   modeFrom: z.enum(["object", "kind", "stack"]).exactOptional(),
-  /** A mark against deletion that is in Git and not yet on the live object. */
+  /**
+   * A protection against deletion (a label or annotation) that is in Git and not yet on the live
+   * object.
+   */
   unappliedMark: z.string().exactOptional(),
   /** A skip label on the live object, which stops all writes to it. */
   skip: skipSchema.exactOptional(),
@@ -264,7 +269,10 @@ export const orphanSchema = z.object({
   confirm: z.string().exactOptional(),
   /** The pod that blocks the prune is about to end, so `sync` waits. */
   endsByItself: z.literal(true).exactOptional(),
-  /** The mark that keeps it, although it never reached the live object. */
+  /**
+   * The protection (a label or annotation) that keeps the orphan, although it was never applied to
+   * the live object.
+   */
   unappliedMark: z.string().exactOptional(),
   /** The mode annotation in its last manifest; absent if it had none. */
   mode: mode.exactOptional(),
@@ -381,7 +389,7 @@ export const stackSchema = z.object({
   reconciling: z.literal(true).exactOptional(),
   /** The agent cannot compare the cluster with Git. Objects, drift and orphans are as of `lastSeenAt` (RFC 3339, or empty). */
   notEnforcing: z.object({ lastSeenAt: z.string() }).exactOptional(),
-  /** Only from `sync` and `wait`: the timeout passed before the stack came to rest. */
+  /** Only from `sync` and `wait`: the timeout passed while the stack was still making progress. */
   timedOut: z.literal(true).exactOptional(),
   promotion: promotion.exactOptional(),
   /** The number of writes since the process started; zero in a plan. */

@@ -25,7 +25,7 @@ export function isSettled(object: ObjectStatus): boolean {
 
 /**
  * Whether validation errors kept the newest commit from being applied. Errors in the active
- * revision hold only their component.
+ * revision are different: they hold only the objects connected to them.
  */
 export function isTipRejected({
   problems,

@@ -10,9 +10,7 @@ import type { StackStatus } from "../documents/status-document.ts";
 import { explainUnadopted } from "../messages/adoption.ts";
 
 /**
- * Describes an adoption for output, with values redacted.
- *
- * @param of `files` has the texts before the edit.
+ * Describes an adoption for output, with values redacted. `files` has the texts before the edit.
  */
 export function describeAdoption(
   adoption: Adoption<Drift>,
@@ -48,7 +46,7 @@ function whereOf({ file, line }: { readonly file?: string; readonly line?: numbe
   return file === undefined ? "" : `${file}:${String(line ?? 1)}`;
 }
 
-/** The most added plus removed lines. The search takes quadratic time in their number. */
+/** The most added plus removed lines in a diff, which takes quadratic time. */
 const CHANGED_LINES_MAX = 4_000;
 
 /**

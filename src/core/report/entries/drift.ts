@@ -98,7 +98,10 @@ function describeFight(
   };
 }
 
-/** No rule allows a deletion, and one with a masked path or name would not match. */
+/**
+ * Suggests `ownership.allow` entries that would end a fight. There are none for a deletion, which
+ * no rule allows, or for a masked path or name, which would not match.
+ */
 function suggestAllowEntries(
   id: string,
   { path, managers, isContested }: ListedFight,

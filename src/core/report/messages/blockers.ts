@@ -38,7 +38,7 @@ export function heldSentence<Target>(
   return ["waits for ", target(blocker.to), `: ${text}`];
 }
 
-/** A wait that only a write of the target ends. */
+/** A wait that can end only when the target is written. */
 export interface PermanentWait {
   readonly dependent: ObjectId;
   readonly target: ObjectId;
@@ -66,8 +66,9 @@ function describeWait({ gate, origin }: PermanentWait): string {
 }
 
 /**
- * Prefers to remove an ordering annotation, because the object may need a reference. If no edge can
- * be removed, suggests postponing a downgrade.
+ * Suggests a change in Git that breaks the deadlock. It prefers removing an ordering annotation to
+ * overriding a reference, which the object may need. If no edge can be removed, it suggests
+ * postponing a downgrade.
  */
 function suggestFix(cycle: readonly PermanentWait[]): string {
   const [easiest] = cycle

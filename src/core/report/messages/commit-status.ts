@@ -35,8 +35,8 @@ export function describeCommits(stack: StackStatus, max: number): readonly Commi
 }
 
 /**
- * Ignores outages of the cluster, the repository and the forge, because the commit did not cause
- * them.
+ * The commit status of the active revision. Outages of the cluster, the repository and the forge
+ * are ignored, because the commit did not cause them.
  */
 function describeActiveCommit(stack: StackStatus, max: number): CommitState {
   const { notEnforcing: _, ...known } = stack;
@@ -52,7 +52,10 @@ function describeActiveCommit(stack: StackStatus, max: number): CommitState {
   return { commit: revision, state: stateOf(own, tone), description };
 }
 
-/** A fully applied commit counts as a success, even if the cluster has drifted since. */
+/**
+ * Maps the stack's state to a commit state. A fully applied commit is a success, even if the
+ * cluster has drifted since.
+ */
 function stateOf(own: StackStatus, tone: StateSummary["tone"]): CommitState["state"] {
   if (tone === "wait") return "pending";
   const isApplied =

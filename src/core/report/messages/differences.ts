@@ -60,7 +60,10 @@ function describe(
   };
 }
 
-/** In a preview, `reverted` means that a sync would revert the drift, so it is still open. */
+/**
+ * Whether drift in a preview is unresolved. There, `reverted` only means that a sync would revert
+ * it.
+ */
 function isUnresolved(drift: DriftStatus): boolean {
   return isOpen(drift.action === "reverted" ? { ...drift, action: "open" } : drift);
 }

@@ -4,7 +4,7 @@ import { isSetByAgent } from "../documents/drift-entries.ts";
 import type { RedactedValue } from "../documents/redaction.ts";
 import type { DriftStatus, FightStatus, ObjectStatus } from "../documents/status-document.ts";
 
-/** An action that is not listed is shown as it is. */
+/** Display text for each drift action. An action that is not listed is shown as it is. */
 const ACTION_TEXTS: ReadonlyMap<string, string> = new Map([
   ["reverted", "reverted"],
   ["observed", "left unchanged"],
@@ -52,7 +52,10 @@ export function explainChange(drift: DriftStatus): string {
   }
 }
 
-/** The agent's own labels and annotations are not in Git. */
+/**
+ * Introduces the desired value by its origin. The agent's own labels and annotations are not in
+ * Git.
+ */
 function setterOf({ path }: DriftStatus): string {
   return isSetByAgent(path) ? "Lockstep sets it to" : "Git says";
 }
@@ -157,7 +160,7 @@ export function explainFightState(
   }
 }
 
-/** Earlier releases stored no `state`. */
+/** Derives the state of a fight that an earlier release stored without `state`. */
 function legacyStateOf({
   contested,
   stopped,

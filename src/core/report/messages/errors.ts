@@ -14,8 +14,8 @@ export function describeValidationError({ where, what, expected, isSuggestion }:
 }
 
 /**
- * The next step for each error code. Empty where it depends on the case, so the message must give
- * it.
+ * Advice for each error code. It is empty where it depends on the case, so the error's message must
+ * include it.
  */
 const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   conflict: "another client wrote at the same time; will retry",
@@ -101,13 +101,14 @@ export function explainLostCommit(commit: string, answer: "unreachable" | "lost"
 }
 
 /**
- * A restricted service account may be forbidden to list dozens of kinds, so only a few are named.
+ * The most kinds that the warning names. A restricted service account may be forbidden to list
+ * dozens.
  */
 const NAMED_MAX = 5;
 
 /**
- * A warning about kinds that may have members but that the agent may not list; empty if there are
- * none.
+ * A warning about kinds that the agent may not list, although the stack may have objects of them.
+ * Empty if there are none.
  */
 export function explainListForbidden(kinds: Iterable<string>): readonly Warning[] {
   const all = [...kinds].toSorted();
@@ -144,8 +145,8 @@ export function explainMissing(pathKind: PathKind): string {
 const LEFT_OUT_NAMED_MAX = 5;
 
 /**
- * `2 files skipped: a.cue (not read: …), b.yaml (no Kubernetes objects)`, and the effect on
- * pruning.
+ * Lists skipped files and their effect on pruning: `2 files skipped: a.cue (not read: …), b.yaml
+ * (no Kubernetes objects)`.
  */
 export function explainLeftOut({ count, files }: LeftOutStatus): string {
   const named = files.slice(0, LEFT_OUT_NAMED_MAX);

@@ -3,7 +3,7 @@ import { canonicalText, type Json } from "../../model/object/json.ts";
 
 /** The length limit for untrusted text, in characters. The JSON report has more of it. */
 const TEXT_MAX = 160;
-/** The length limit for a sentence. Its end is kept, because that says what to do. */
+/** The length limit for a sentence, and how much of its end is kept. The end holds the advice. */
 const SENTENCE_MAX = 2_000;
 const SENTENCE_END = 600;
 /**
@@ -69,7 +69,10 @@ export function markdownSentence(text: string): string {
   return codeSpan(text, SENTENCE_MAX, SENTENCE_END);
 }
 
-/** @param end How many characters to keep from the end when the text is truncated. */
+/**
+ * Builds a code span of at most `max` characters. If the text is truncated, its last `end`
+ * characters are kept.
+ */
 function codeSpan(text: string, max: number, end = 0): string {
   const characters = Array.from(breakCommands(visibleText(text)));
   const { length } = characters;

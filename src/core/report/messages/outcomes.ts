@@ -94,14 +94,14 @@ function explainOrphanAction(
   }
 }
 
-/** `restarted 2 consumers because Secret/shop/db changed` */
+/** Describes a restart: `restarted 2 consumers because Secret/shop/db changed`. */
 export function explainRestart({ source, consumers }: RestartStatus): string {
   return `restarted ${countText(consumers.length, "consumer")} because ${source} changed`;
 }
 
 /**
- * `no changes are applied until 2030-01-31T18:00:00Z (label …, set by kubectl-label)`. An invalid
- * time does not end a skip, so it is left out.
+ * Describes a skip: `no changes are applied until 2030-01-31T18:00:00Z (label …, set by
+ * kubectl-label)`. An invalid time does not end a skip, so it is left out.
  */
 export function explainSkip({
   label,

@@ -20,7 +20,10 @@ export function explainPromotion({
   return `${shortCommit(commit)} ${rest}`;
 }
 
-/** The body has the full commit id, by which a closed pull request is recognized. */
+/**
+ * The title and body of a promotion pull request. The body has the full commit id, by which
+ * Lockstep recognizes a closed pull request.
+ */
 export function describePromotionRequest(facts: {
   readonly commit: string;
   readonly cluster: string;

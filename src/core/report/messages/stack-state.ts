@@ -27,7 +27,10 @@ export function describeState(stack: StackStatus): StateSummary {
   );
 }
 
-/** An outage does not hide a suspension, which will still hold when the outage ends. */
+/**
+ * Describes an outage. A suspension is mentioned too, because it will still apply when the outage
+ * ends.
+ */
 function findOutage(stack: StackStatus): StateSummary | undefined {
   const { notEnforcing, refusals, revision } = stack;
   const failed = explainFailedRequests(refusals);
@@ -90,7 +93,10 @@ function findErrors({ refusals, problems, revision }: StackStatus): StateSummary
   return { text: `${shortCommit(revision)} is active with ${parts.join(" and ")}`, tone: "bad" };
 }
 
-/** Appends a mode that is set for the whole stack, since no object's line shows it. */
+/**
+ * Appends the mode if it is set for the whole stack, because the lines of single objects do not
+ * show it then.
+ */
 function withMode(state: StateSummary, { objects }: StackStatus): StateSummary {
   const mode = objects.find(({ modeFrom }) => modeFrom === "stack")?.mode;
   if (mode === "observe") {

@@ -52,7 +52,10 @@ export class Comparison {
     );
   }
 
-  /** What to plan. An untouched object keeps its merged manifest, so that a placeholder does not count as a change. */
+  /**
+   * The desired state to plan. An object that the pull request does not change keeps the active
+   * revision's manifest, so that a placeholder does not count as a change.
+   */
   toPlan(desired: DesiredState): DesiredState {
     const manifests = desired.manifests.map((each) => {
       const key = objectKey(each.id);

@@ -24,7 +24,8 @@ const WITHHELD =
   "the details are withheld, because they may quote secrets or objects outside the stack; run lockstep plan --ref to see them";
 
 /**
- * Failures whose messages hold only names and text from Git. `REASONS` says the same for blockers.
+ * Failure codes whose messages hold only names and text from Git. For blockers, see `isPublic` in
+ * `REASONS`.
  */
 const PUBLIC_CODES: ReadonlySet<string> = new Set(["refused-component", "prune-limit", "Deadlock"]);
 
@@ -64,14 +65,15 @@ export function reviewPullRequest(input: PreviewInput): Review {
   }
   const objects = planned.objects.map((each) => ({
     ...each,
-    // A blocker quotes the version or the status of its target.
+    // Hide what a blocker quotes from a private target: its version or status.
     blockers: each.blockers.map((blocker) =>
       isPrivate(blocker.to) && blocker.reason !== "NotServed"
         ? withoutObservation(blocker)
         : blocker,
     ),
   }));
-  // `--confirm-prune` needs the id of the merge commit, which does not exist yet.
+  // Ask only for the commit trailer. `--confirm-prune` needs the id of the merge commit, which does
+  // not exist yet.
   const trailerRequests = new Map<string, string | undefined>(
     input.orphanPlans.map(({ ref, trailerRequest }) => [objectKey(ref.id), trailerRequest]),
   );

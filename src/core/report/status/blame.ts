@@ -67,10 +67,12 @@ export interface BlameInput {
   readonly id: ObjectId;
   readonly live: JsonObject;
   readonly manifest: Manifest | undefined;
-  /** `undefined` when Git does not have it. */
+  /** `undefined` if the object is not in Git. */
   readonly git: GitState | undefined;
   readonly rules: StackRules;
-  /** People may have pasted these into an object that holds no secret in Git. */
+  /**
+   * Secret values to mask. Users may have pasted them into an object that holds no secret in Git.
+   */
   readonly secrets?: SecretValues;
 }
 
@@ -163,17 +165,17 @@ function compareOwners(a: ManagerEntry, b: ManagerEntry, rules: StackRules): num
   return (b.time ?? "") < (a.time ?? "") ? -1 : 1;
 }
 
-/** Manager names and annotations are untrusted, and may hold credentials. */
+/** Masks credentials in a manager name or annotation, which are untrusted. */
 function masked(text: string): string {
   return maskCredentials(text);
 }
 
 interface OwnedField {
   readonly id: ObjectId;
-  /** Text of `formatPath`. */
+  /** The path, formatted by `formatPath`. */
   readonly path: string;
   readonly isSetByGit: boolean;
-  /** True if Lockstep owns the field too, which means that it has the value from Git. */
+  /** True if Lockstep owns the field too, so that the live value is the one from Git. */
   readonly hasOwn: boolean;
   /** The rule or controller that makes the path unmanaged. */
   readonly release?: UnmanagedPath | undefined;
@@ -232,7 +234,8 @@ function explainAllowance(
 }
 
 /**
- * Any manager may own an unmanaged path. Lockstep gives up its own ownership before the next apply.
+ * Explains the owner of an unmanaged path, which any manager may own. Lockstep gives up its own
+ * ownership before the next apply.
  */
 function explainUnmanagedOwner(
   release: UnmanagedPath,

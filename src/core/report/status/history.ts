@@ -57,7 +57,7 @@ export function isResolved({ action, class: kind }: DriftStatus): boolean {
 
 /**
  * Finds contested drift of earlier passes that is absent now, although its fight continues. Keeping
- * it between rounds holds the warning steady, and makes the report show one fight.
+ * it between reverts stops the warning from flapping, and lets the report show a single fight.
  *
  * @param current The drift that this pass found or could not check.
  */

@@ -7,17 +7,23 @@ import { isSettled } from "../documents/status-predicates.ts";
 
 export interface ObjectSummary {
   readonly objects: readonly ObjectStatus[];
-  /** By id. */
+  /** The index of each object in `objects`, by id. */
   readonly positions: ReadonlyMap<string, number>;
   readonly areSettled: boolean;
 }
 
-/** The status of each planned object. Values that do not change keep their identity, and so does the array if none does. */
+/**
+ * Maintains the status of each planned object. An unchanged status stays the same instance, and so
+ * does the array if no status changes.
+ */
 export class ObjectStatuses {
   #plans: readonly ObjectPlan[] = [];
   #objects: readonly ObjectStatus[] = [];
   #positions: ReadonlyMap<string, number> = new Map();
-  /** Positions whose status also depends on the pass: on its results, or on whether it is a preview. */
+  /**
+   * The indexes of objects with a planned write. Their status also depends on the pass's results,
+   * and on whether it is a preview.
+   */
   #writing: readonly number[] = [];
   #unsettledCount = 0;
 

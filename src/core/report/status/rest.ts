@@ -30,7 +30,10 @@ export function isAtRest(status: StackStatus): boolean {
   return moving.every(({ blockers }) => blockers.length > 0) && areAllStuck(moving, status);
 }
 
-/** Objects are ordered with targets first, so one round resolves a whole chain. */
+/**
+ * Whether every held object is permanently blocked. Objects are ordered with targets first, so one
+ * iteration usually resolves a whole chain.
+ */
 function areAllStuck(held: readonly ObjectStatus[], { objects }: StackStatus): boolean {
   const targets = new Set(held.flatMap(({ blockers }) => blockers.map(({ to }) => to)));
   const byId = once(() => indexStatuses(objects.filter(({ id }) => targets.has(id))));
@@ -57,14 +60,14 @@ function isDeadlocked({ conditions }: ObjectStatus): boolean {
 }
 
 /**
- * A Secret or ConfigMap that keeps changing causes endless restarts, so slowed restarts are not
- * waited for.
+ * Whether a restart is pending and worth waiting for. Rate-limited restarts are not, because a
+ * Secret or ConfigMap that keeps changing causes them endlessly.
  */
 function willRestart(object: ObjectStatus): boolean {
   return awaitsRestart(object) && !object.conditions.some(({ type }) => type === "RestartsSlowed");
 }
 
-/** In `observe` mode, a pending change is never applied. */
+/** Whether the object has a pending change that `observe` mode will never apply. */
 function isOnlyObserved({ mode, phase }: ObjectStatus): boolean {
   return mode === "observe" && (phase === "Pending" || phase === "DelayingChanges");
 }
@@ -74,7 +77,7 @@ interface TargetStates {
   isReady(id: string): boolean;
 }
 
-/** One permanently closed gate is enough to keep an object held. */
+/** Whether any of the object's gates is permanently closed. */
 function isHeldBehind(object: ObjectStatus, targetStates: TargetStates): boolean {
   return object.blockers.some((blocker) => isStuck(object, blocker, targetStates));
 }

@@ -8,14 +8,17 @@ import { explainEdit, explainFight } from "../messages/drift.ts";
 import { describeValidationError } from "../messages/errors.ts";
 import { emptyStatus } from "./empty-status.ts";
 
-/** Together these stay below the 4,000 characters at which Slack splits a message, and with it a code block. */
+/**
+ * Limits on the number and length of detail lines. Together they stay below the 4,000 characters at
+ * which Slack splits a message and breaks its code block.
+ */
 const DETAILS_MAX = 10;
 const DETAIL_LENGTH_MAX = 300;
 
 interface Pass {
   readonly previous: StackStatus;
   readonly status: StackStatus;
-  /** The drift that this pass found first. */
+  /** The drift that is new in this pass. */
   readonly drift: readonly DriftStatus[];
 }
 
@@ -25,7 +28,10 @@ type Change = Pick<Notification, "event" | "summary" | "details">;
 export class StateChanges {
   #previous = emptyStatus("");
   #rolledOut = "";
-  /** A crash-looping object leaves `Stalled` again and again. It stays here until it is ready, or the commit changes. */
+  /**
+   * Objects that were already reported as stalled. A crash-looping object leaves `Stalled`
+   * repeatedly, so it stays here until it is ready or the commit changes.
+   */
   readonly #stalled = new Set<string>();
 
   /** Continues from the status that an earlier run or another leader stored. */
@@ -86,7 +92,10 @@ function findRejection({ previous, status }: Pass): readonly Change[] {
   ];
 }
 
-/** Values are left out, since a chat channel has more readers than the drift report. */
+/**
+ * The notification for new drift. It omits values, because a chat channel has more readers than the
+ * drift report.
+ */
 function findDrift({ drift, status }: Pass): readonly Change[] {
   const contested = contestedFields(status);
   const details = drift

@@ -62,7 +62,7 @@ export type StepResult =
 
 export interface PassResult {
   readonly plan: Plan;
-  /** Empty for a preview. */
+  /** The result of each step, by object key. Empty for a preview. */
   readonly results: ReadonlyMap<ObjectKey, StepResult>;
   /** True for a plan that is not executed. */
   readonly isPreview?: boolean;
@@ -84,7 +84,7 @@ export interface PassResult {
   readonly pullRequest?: PullRequestStatus | undefined;
   /** Changes that users declined in a pull request. */
   readonly declined?: readonly DeclinedStatus[];
-  /** The fights as they stand after the pass's writes. */
+  /** The state of the fights after this pass's writes. */
   readonly fights: readonly FightStatus[];
   readonly cycles: readonly (readonly string[])[];
   readonly writes: number;
@@ -93,7 +93,7 @@ export interface PassResult {
 }
 
 export interface PassSummary extends Pick<ObjectSummary, "positions"> {
-  /** Equal input gives an equal status, so an idle pass changes nothing. */
+  /** The stack's status. Equal input gives an equal status, so an idle pass changes nothing. */
   readonly status: StackStatus;
   /**
    * The drift of this pass only, with its outcome. Drift whose revert conflicted or waits for
@@ -110,7 +110,9 @@ export interface PassSummary extends Pick<ObjectSummary, "positions"> {
    * withheld.
    */
   readonly found: readonly ProposalCandidate[];
-  /** The objects that were checked. All of their reportable drift is in `found`. */
+  /**
+   * The objects that were checked. The proposal candidates include all of their reportable drift.
+   */
   readonly judged: Pick<ReadonlySet<string>, "has">;
 }
 
@@ -249,7 +251,7 @@ function describeWrites(
   return writes.length > 0 && isSent ? { writes } : {};
 }
 
-/** Only a preview makes the dry run that shows whether pods restart. */
+/** Whether the change restarts pods. Only a preview runs the dry run that shows this. */
 function describeRestart(
   { restartsPods }: ObjectPlan,
   { isPreview }: PassResult,
@@ -295,7 +297,9 @@ function summarizeObject(
   return hasMessages ? (record.secrets?.maskMessages(status) ?? status) : status;
 }
 
-/** An object that was deleted for a recreate has no applied revision. */
+/**
+ * The applied revision after this pass. It is empty for an object that was deleted for a recreate.
+ */
 function appliedRevisionOf(plan: ObjectPlan, record: PassResult): string {
   const result = resultOf(plan, record)?.kind;
   if (result === "deleted") return "";
@@ -305,7 +309,8 @@ function appliedRevisionOf(plan: ObjectPlan, record: PassResult): string {
 }
 
 /**
- * A written change is rolling out. In a suspended stack it stays pending, because it is not sent.
+ * The phase after this pass. A written change is rolling out. In a suspended stack it stays
+ * pending, because it is not sent.
  */
 function phaseOf(plan: ObjectPlan, record: PassResult): ObjectStatus["phase"] {
   const { step } = plan;
@@ -315,7 +320,10 @@ function phaseOf(plan: ObjectPlan, record: PassResult): ObjectStatus["phase"] {
   return resultOf(plan, record)?.kind === "written" ? "ApplyingChanges" : plan.phase;
 }
 
-/** Whether a revert changed the spec of a ready object that has a controller. Its health was judged before that write. */
+/**
+ * Whether a revert changed the spec of a ready object that has a controller. Its health was
+ * assessed before that write, and is now outdated.
+ */
 function startsRollout(plan: ObjectPlan, record: PassResult): boolean {
   const result = resultOf(plan, record);
   const written = result?.kind === "written" ? result.object : undefined;
@@ -342,7 +350,10 @@ function driftsOf(
   });
 }
 
-/** Checks for pasted secrets before the value is truncated. */
+/**
+ * Masks a secret that was pasted into the live value. This must happen before the value is
+ * truncated.
+ */
 function withoutPasted(planned: PlannedDrift, { secrets }: PassResult): PlannedDrift {
   const { drift } = planned;
   if (secrets?.isPasted(drift.live, drift.desired) !== true) return planned;
@@ -366,7 +377,8 @@ function isRetriedSoon(plan: ObjectPlan, record: PassResult): boolean {
 }
 
 /**
- * A revert counts as done only if its write succeeded, or the object was deleted for a recreate.
+ * The outcome of a planned drift action. A revert counts as done only if its write succeeded, or
+ * the object was deleted for a recreate.
  */
 function actionOf(
   planned: PlannedDrift,
@@ -381,7 +393,8 @@ function actionOf(
 }
 
 /**
- * A suspended stack schedules no reverts. Its preview shows what a sync would do after a resume.
+ * The outcome of contested drift. A suspended stack schedules no reverts, and its preview shows
+ * what a sync would do after a resume.
  */
 function actionOfContested({ isPreview, suspension }: PassResult): PlannedDrift["action"] {
   if (suspension === undefined) return "contested";
@@ -422,7 +435,10 @@ function resultOf(plan: ObjectPlan, record: PassResult): StepResult | undefined 
   return record.results.size === 0 ? undefined : record.results.get(objectKey(plan.ref.id));
 }
 
-/** A write that a preview only plans still counts as work to do. */
+/**
+ * Whether all planned writes of the object were sent. A write that a preview only plans still
+ * counts as pending.
+ */
 function hasNothingToDo(plan: ObjectPlan, record: PassResult): boolean {
   const isAcknowledged =
     plan.acknowledge === undefined ||

@@ -42,8 +42,8 @@ export function findUnmanagedBlockers(plan: Plan, snapshot: Snapshot): readonly 
 }
 
 /**
- * Sync waves produce many blockers with few targets, so ids are deduplicated before their keys are
- * computed.
+ * The targets of all blockers. Sync waves produce many blockers with few targets, so ids are
+ * deduplicated before their keys are computed.
  */
 function findBlocking({ active }: Plan): ReadonlyMap<ObjectKey, ObjectId> {
   const ids = new Set<ObjectId>();

@@ -233,7 +233,7 @@ test("a fight shows the managers, and whether reverts continue", () => {
   expect(lines(shop({ fights }), "entries")).toEqual([
     "ConfigMap/shop/a: k9s changed data 3 times",
     "Contested: reverts are paused until the changes stop last 12s ago first 8m ago",
-    "ConfigMap/shop/a: an unknown manager changed the whole object 3 times",
+    "ConfigMap/shop/a: an unknown field manager changed the whole object 3 times",
     "Contested: further reverts are rate-limited next revert 2026-01-01T00:00:00Z last 12s ago first 8m ago",
     "ConfigMap/shop/a: k9s changed data.x 3 times",
     "not contested now last 12s ago first 8m ago",

@@ -22,13 +22,13 @@ import {
 /** A field that a chart renders differently each time, such as a password, a certificate or a checksum of one. */
 export interface GeneratedField {
   readonly path: readonly Step[];
-  /** Absent when the field is not a string. */
+  /** The fixed and generated parts of the string. Absent if the field is not a string. */
   readonly pattern?: TextPattern;
-  /** The pattern describes the decoded bytes. */
+  /** Whether the field is base64. `pattern` then describes the decoded bytes. */
   readonly isBase64?: boolean;
 }
 
-/** Compares two renders of one object. */
+/** Finds the fields that differ between two renders of one object. */
 export function findGeneratedFields(
   first: JsonObject,
   second: JsonObject,
@@ -52,7 +52,10 @@ export function findGeneratedFields(
   return compare([]);
 }
 
-/** Helm's `keys` and `values` return a random order. Keeping such a field would hide later changes to it. */
+/**
+ * Whether two values differ only in the order of their words, as with Helm's `keys` and `values`.
+ * Treating such a field as generated would hide later changes to it.
+ */
 function isReordered(one: Json, other: Json): boolean {
   const [words, others] = [one, other].map((value) =>
     canonicalText(value)
@@ -62,7 +65,7 @@ function isReordered(one: Json, other: Json): boolean {
   return isJsonEqual(words, others);
 }
 
-/** What every render of the object has in common. */
+/** The body with its generated values emptied, which is the same for every render. */
 export function withoutGeneratedValues(
   body: JsonObject,
   fields: readonly GeneratedField[],
@@ -121,7 +124,10 @@ export function keepLiveValues(
   return { body, conflicts };
 }
 
-/** Shorter generated values may occur inside others by chance. */
+/**
+ * The shortest generated value that is replaced in other fields. Shorter ones may occur there by
+ * chance.
+ */
 const SHARED_LENGTH_MIN = 5;
 
 function replaceKnown(value: string, replacements: ReadonlyMap<string, string>): string {
@@ -151,7 +157,10 @@ export function findLiveField(
     .find((value) => value !== undefined);
 }
 
-/** List items may have moved, so they are matched by name, and arguments by the preceding flag. */
+/**
+ * Finds the live value at a path of the rendered object. List items may have moved, so they are
+ * matched by name, and arguments by the preceding flag.
+ */
 function findLiveValue(
   body: Json | undefined,
   live: Json | undefined,

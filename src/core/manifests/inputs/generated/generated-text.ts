@@ -9,18 +9,27 @@ type Line =
       readonly between?: readonly string[];
     };
 
-/** A string that differs between two renders, split so that its fixed parts still follow Git. */
+/**
+ * A string that differs between two renders, split into fixed and generated parts, so that changes
+ * to the fixed parts are still applied.
+ */
 export type TextPattern = readonly Line[];
 
-/** A PEM block counts as one line: its length varies, and its first lines do not. */
+/**
+ * Matches one line. A PEM block counts as one line, because its length varies while its first lines
+ * stay the same.
+ */
 const LINE = /(?:-----BEGIN [A-Z ]+-----[^-]*-----END [A-Z ]+-----|[^\n])*\n?/g;
 
-/** Fixed text ends with a key and its separator. A shorter common prefix may be chance, or part of a timestamp. */
+/**
+ * Matches the fixed text before a generated value, which must end with a key and its separator. Any
+ * other common prefix may be coincidence, or part of a timestamp.
+ */
 const BEFORE = /^[^\n]*[A-Za-z_]{2}\w?["']?(?: ?[:=>] ?| )/;
 
 /**
- * Fixed text resumes at a separator followed by at least three characters. A shorter common suffix
- * may be chance.
+ * Matches the fixed text after a generated value: a separator and at least three characters. A
+ * shorter common suffix may be coincidence.
  */
 const AFTER = /[@&;,"'< ].{3,}$/s;
 

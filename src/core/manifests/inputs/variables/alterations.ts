@@ -8,7 +8,7 @@ export const OPT_OUT = "kustomize.toolkit.fluxcd.io/substitute";
 
 const KEEP = `to keep the text, annotate the object with ${OPT_OUT}: disabled`;
 
-/** The messages name fields and never values: the field may hold a password. */
+/** The warning for each cause. They name fields but never values, which may be passwords. */
 const MESSAGES = {
   dollar: (fields) => `variable substitution turns "$$" into "$" in ${fields}; ${KEEP}`,
   script: (fields) =>
@@ -26,7 +26,7 @@ export interface Alteration {
 
 const FIELDS_MAX = 10;
 
-/** One warning for each cause, at the first field that it concerns. */
+/** One warning for each cause, located at the first affected field. */
 export function describeAlterations(
   alterations: readonly Alteration[],
 ): readonly { readonly path: readonly Step[]; readonly what: string }[] {
@@ -41,13 +41,19 @@ export function describeAlterations(
   );
 }
 
-/** `$${NAME}` is a deliberate escape, except in a one-line value of a Secret, which is more likely a password. */
+/**
+ * Whether substitution would turn `$$` into `$` by accident. `$${NAME}` is a deliberate escape,
+ * except in a one-line Secret value, which is more likely a password.
+ */
 export function losesDollar(template: string, isSecret: boolean): boolean {
   if (isSecret && !template.includes("\n")) return template.includes("$$");
   return template.replaceAll(/(?<!\$)\$\$(?=\{[^{}\n]+[{}])/g, "").includes("$$");
 }
 
-/** As from `1.10` to `1.1`, or from `no` to `false`. File modes are meant to be read as octal. */
+/**
+ * Whether parsing as YAML changed the text, as from `1.10` to `1.1`, or from `no` to `false`. File
+ * modes are exempt, because they are meant as octal.
+ */
 export function changesSpelling(text: string, typed: Json, path: readonly Step[]): boolean {
   if (typeof typed !== "number" && typeof typed !== "boolean") return false;
   return (
@@ -55,7 +61,10 @@ export function changesSpelling(text: string, typed: Json, path: readonly Step[]
   );
 }
 
-/** In a script, `${NAME:-default}` with an unknown name is probably meant for the shell. */
+/**
+ * Whether the field looks like a shell script, where `${NAME:-default}` with an unknown name is
+ * probably meant for the shell.
+ */
 export function isScript(template: string, path: readonly Step[]): boolean {
   const [parent, last] = path.slice(-2);
   if (parent === "command" || parent === "args") return /\s/.test(template);

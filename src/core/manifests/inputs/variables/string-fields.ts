@@ -3,8 +3,8 @@
 import { isJsonObject, type Json, type Step, textAt, valueAt } from "../../../model/object/json.ts";
 
 /**
- * Ends of paths at which Kubernetes' types, and custom resources that embed them, take only strings.
- * `*` stands for any key of a map, and `[]` for any item of a list.
+ * Path suffixes at which Kubernetes types, and custom resources that embed them, accept only
+ * strings. `*` stands for any map key, and `[]` for any list item.
  */
 const STRING_FIELDS: readonly (readonly string[])[] = [
   "metadata.name",
@@ -25,14 +25,17 @@ const STRING_FIELDS: readonly (readonly string[])[] = [
   "triggers.[].metadata.*",
 ].map((pattern) => pattern.split("."));
 
-/** Members of a label or node selector. They are not entries of a map of strings. */
+/** Structured fields of a label or node selector, which `*` must not match as map keys. */
 const SELECTOR_PARTS: ReadonlySet<Step> = new Set([
   "matchLabels",
   "matchExpressions",
   "nodeSelectorTerms",
 ]);
 
-/** Chart values and JSON Schemas have free-form keys, so a familiar name there implies no type. */
+/**
+ * Fields with free-form content, such as chart values and JSON Schemas. Key names inside them imply
+ * no type.
+ */
 const FREE_FORM = /^(?:values|valuesObject|helmValues|openAPIV3Schema)$/;
 
 /** Whether Kubernetes takes only a string at this path of an object. */

@@ -103,7 +103,10 @@ export function findSubstituted(
   );
 }
 
-/** Flux substitutes in YAML text, so a result may be a number, a boolean, a list or a quoted string. */
+/**
+ * Parses a substituted value as YAML. Flux substitutes in YAML text, so the result may be a number,
+ * a boolean, a list or a quoted string.
+ */
 function retype(text: string, isString: boolean): Json {
   if (/^(["']).*\1$/.test(text)) return readYaml(text);
   if (isString) return text;
