@@ -115,14 +115,17 @@ function urlOf(host: string, port: number): string {
   return `https://${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
-/** Throws an uncaught exception, which ends the process. */
+/** Throws an uncaught exception, which crashes the process. */
 function throwLater(error: unknown): void {
   setImmediate(() => {
     throw error;
   });
 }
 
-/** Uses the alphabet of Kubernetes' generated names, which has no vowels and so spells no words. */
+/**
+ * A random string in the alphabet of Kubernetes' generated names, which has no vowels and so spells
+ * no words.
+ */
 function randomText(length: number): string {
   return Array.from({ length }, () => LETTERS[randomInt(LETTERS.length)] ?? "").join("");
 }
@@ -143,7 +146,10 @@ const PRIORITY_CLASSES: readonly JsonObject[] = [
   }),
 ];
 
-/** This Service has no endpoints, because the server's loopback address is not a valid one. */
+/**
+ * The `kubernetes` Service. It has no endpoints, because an endpoint cannot have a loopback
+ * address.
+ */
 const API_SERVICE: JsonObject = {
   apiVersion: "v1",
   kind: "Service",

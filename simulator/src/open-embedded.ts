@@ -24,7 +24,7 @@ interface EmbeddedOptions {
   readonly report: (message: string) => void;
 }
 
-/** With a shorter backoff, failures would be retried in a busy loop. */
+/** The shortest backoff, which keeps failures from being retried in a busy loop. */
 const BACK_OFF_MIN_MS = 200;
 
 /** How long another process may take from locking the folder to accepting connections. */

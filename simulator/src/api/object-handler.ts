@@ -253,7 +253,7 @@ function tableOf(
   });
 }
 
-/** List items omit apiVersion and kind, but table rows include them. */
+/** Adds apiVersion and kind, which list items omit and table rows include. */
 function withType(item: JsonObject, resource: FormattedResource): JsonObject {
   return { kind: resource.kind, apiVersion: apiVersionOf(resource), ...item };
 }

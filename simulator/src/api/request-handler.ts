@@ -129,7 +129,8 @@ async function handleTarget(
 }
 
 /**
- * Set early, so that error responses have it too. A reply with more warnings replaces the header.
+ * Sets the deprecation warning early, so that error responses have it too. A reply with more
+ * warnings replaces the header.
  */
 function warnOfDeprecation(response: ServerResponse, { resource }: ObjectsTarget): void {
   const deprecated = deprecationOf(resource);

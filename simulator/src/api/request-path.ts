@@ -90,7 +90,10 @@ type Objects = Omit<ObjectsTarget, "isWatch">;
 
 type FindResource = (plural: string) => Resource | undefined;
 
-/** `namespaces/NS` is an object of its own, and a prefix for what is in the namespace. */
+/**
+ * Parses the path after the API version. `namespaces/NS` is either a Namespace, or the prefix of a
+ * namespaced path.
+ */
 function parseObjects(parts: readonly string[], find: FindResource): Objects | undefined {
   const [first = "", second = "", third = ""] = parts;
   const isPrefix = first === "namespaces" && parts.length >= 3 && !isOfNamespace(find, third);

@@ -84,7 +84,10 @@ export const HEALTH_ENDPOINTS: readonly string[] = ["healthz", "livez", "readyz"
 /** Each check also has its own path, such as `/readyz/ping`. */
 export const HEALTH_CHECKS: readonly string[] = ["ping", "log", "etcd"];
 
-/** The checks always pass, because this server has no dependency that could fail. */
+/**
+ * The body of a health endpoint. The checks always pass, because this server has no dependency that
+ * could fail.
+ */
 function renderHealth(endpoint: string, query: URLSearchParams): string {
   if (!query.has("verbose")) return "ok";
   const excluded = query.getAll("exclude");

@@ -32,7 +32,7 @@ const LIMITS = {
   connections: 1000,
   headerBytes: 64 * 1024,
   headersMs: 10_000,
-  /** For receiving a request and its body. Responses, such as watches, have no limit. */
+  /** The time to receive a request and its body. Responses, such as watches, have no limit. */
   requestMs: 60_000,
   /** Clients keep idle connections for 90 s, and the server must not close them first. */
   idleMs: 120_000,
@@ -144,7 +144,7 @@ async function listenOn(
       reject(failure === undefined ? error : new EmbeddedError(failure.code, message, error));
     });
     server.listen({ host, port, exclusive: true }, () => {
-      // Later server errors are unexpected. Without a listener they end the process.
+      // Later server errors are unexpected. With no listener, they crash the process.
       server.removeAllListeners("error");
       resolve();
     });
@@ -156,7 +156,10 @@ function portOf(server: Server): number {
   return typeof address === "object" && address !== null ? address.port : 0;
 }
 
-/** Compares digests, so that the constant-time comparison has inputs of equal length. */
+/**
+ * Returns the bearer token check. It compares digests, because a constant-time comparison needs
+ * inputs of equal length.
+ */
 function tokenCheck(token: string): RequestContext["isAllowed"] {
   const expected = digestOf(token);
   return (authorization) => {

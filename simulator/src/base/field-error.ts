@@ -18,7 +18,7 @@ export interface FieldError {
   /** Such as `spec.template.spec.containers[0].name`. */
   readonly field: string;
   readonly value?: Json;
-  /** It is empty if `kind` is explanation enough. */
+  /** The explanation. It may be empty. */
   readonly detail: string;
   /** For `not-supported`. */
   readonly supported?: readonly string[];

@@ -36,7 +36,7 @@ export function definedOnly(
   );
 }
 
-/** The server ignores the status sent with a new object. */
+/** Drops `status`, which the server ignores in a new object. */
 export function withoutStatus(object: JsonObject): JsonObject {
   const { status: _, ...rest } = object;
   return rest;

@@ -107,7 +107,7 @@ export function dns1035LabelName(text: string): readonly string[] {
   return [...tooLong(text, LABEL_MAX), ...unless(DNS_1035_LABEL.test(text), DNS_1035_LABEL_TEXT)];
 }
 
-/** The minimum rule for every object name, because a name is a segment of a URL path. */
+/** Validates a URL path segment, which is the minimum rule for every object name. */
 export function pathSegment(text: string): readonly string[] {
   if (text === "." || text === "..") return [`may not be '${text}'`];
   return ["/", "%"].flatMap((part) => (text.includes(part) ? [`may not contain '${part}'`] : []));

@@ -58,7 +58,7 @@ export function startControllers(options: ControllerOptions): { stop(): void } {
   });
 }
 
-/** Seeds a new cluster, which is one without nodes. */
+/** Creates the initial objects, unless the cluster already has a node. */
 function seed(context: ClusterContext): void {
   if (context.store.list(NODES).items.length > 0) return;
   const api = { context, answer: handleCall };

@@ -172,7 +172,10 @@ function prepareNamespace(object: JsonObject): JsonObject {
   };
 }
 
-/** A namespace's `spec.finalizers` can be changed only through the `finalize` subresource. */
+/**
+ * Restores a namespace's spec, because `spec.finalizers` can be changed only through the `finalize`
+ * subresource.
+ */
 function keepSpec(next: JsonObject, live: JsonObject): JsonObject {
   return { ...next, spec: live["spec"] ?? {} };
 }
@@ -189,7 +192,7 @@ function keepStoredVersions(next: JsonObject, live: JsonObject): JsonObject {
   return { ...next, status };
 }
 
-/** A new node is tainted until it reports that it is ready. */
+/** Adds the not-ready taint, which a new node has until it reports that it is ready. */
 function prepareNode(object: JsonObject): JsonObject {
   const taints = listAt(object, "spec", "taints").filter(isJsonObject);
   const isTainted = taints.some(
@@ -199,7 +202,7 @@ function prepareNode(object: JsonObject): JsonObject {
   return { ...object, spec: { ...objectAt(object, "spec"), taints: [...taints, NOT_READY] } };
 }
 
-/** The generation starts at 1 and never changes. */
+/** Sets the generation to 1, for a kind that never increments it. */
 function withFirstGeneration(object: JsonObject): JsonObject {
   return withMetadata(object, { generation: 1 });
 }
@@ -227,7 +230,7 @@ function withTemplateGeneration(object: JsonObject, count: number): JsonObject {
   return withAnnotations(object, { [TEMPLATE_GENERATION]: String(count) });
 }
 
-/** Ties are broken by name. */
+/** Orders objects by creation time, newest first, and then by name. */
 function newestFirst(a: JsonObject, b: JsonObject): number {
   const [timeOfA = "", timeOfB = ""] = [a, b].map(
     (each) => textAt(each, "metadata", "creationTimestamp") ?? "",
@@ -287,9 +290,10 @@ const NOT_RESIZED =
   "only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize";
 
 /**
- * A bound claim grows only when its class allows it.
+ * Rejects resizing a bound claim, unless its storage class allows expansion.
  * @throws {StatusError} 403
- * @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims
+ * @see
+ * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims
  */
 function admitClaimUpdate(next: JsonObject, live: JsonObject, context: ClusterContext): JsonObject {
   const isBound = textAt(live, "status", "phase") === "Bound";

@@ -55,7 +55,10 @@ function indexOf(resources: readonly Resource[]): ReadonlyMap<string, Resource> 
   );
 }
 
-/** Groups of CRDs have equal priority; the server then orders them by the name of their first APIService. */
+/**
+ * Sorts custom resources for discovery. Their groups have equal priority, so the real server orders
+ * them by the name of their first APIService.
+ */
 function inOrderOfDiscovery(resources: readonly Resource[]): readonly Resource[] {
   const rank = new Map<string, string>();
   for (const { group, version } of resources) {

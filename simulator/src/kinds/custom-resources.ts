@@ -25,7 +25,7 @@ import { withTimeLimit } from "./model/time-limit.ts";
 import { SUBRESOURCE_VERBS } from "./resource-row.ts";
 import { compareVersions } from "./version-order.ts";
 
-/** In the order that the real server's discovery uses for custom resources. */
+/** The verbs of custom resources, in the order of the real server's discovery. */
 const VERBS = ["delete", "deletecollection", "get", "list", "patch", "create", "update", "watch"];
 
 /** One resource for each served version of a CRD, or none until it is established. */
@@ -76,7 +76,10 @@ function resourceOf(crd: JsonObject, version: JsonObject): Resource {
   };
 }
 
-/** The default warning recommends the newest served version that is newer and not deprecated. */
+/**
+ * The warning of a deprecated version. By default it recommends the newest later version that is
+ * served and not deprecated.
+ */
 function deprecationOf(crd: JsonObject, version: JsonObject): { readonly deprecation?: string } {
   if (version["deprecated"] !== true) return {};
   const own = textAt(version, "deprecationWarning");
@@ -139,8 +142,8 @@ interface CustomKind {
 
 /**
  * The strategy for custom resources, with defaults and validation from the CRD's schema.
- *
- * @param timeMsMax The time limit for each of them. It cannot exceed the request's shared limit.
+ * @param timeMsMax The time limit for defaulting, and again for validation. The request's shared
+ * limit also applies.
  */
 export function customStrategy(kind: CustomKind, timeMsMax?: number): Strategy {
   return makeStrategy({
@@ -155,7 +158,7 @@ export function customStrategy(kind: CustomKind, timeMsMax?: number): Strategy {
   });
 }
 
-/** Metadata passes through the same Go struct for all kinds, which drops nulls and empty maps. */
+/** Normalizes metadata through the `ObjectMeta` Go struct, which drops nulls and empty maps. */
 function withPlainMetadata(object: JsonObject, schema: Schema): JsonObject {
   const type = schema.properties.get("metadata");
   const metadata = objectAt(object, "metadata");

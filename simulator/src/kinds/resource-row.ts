@@ -8,7 +8,9 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import type { ResourceRow, Subresource } from "./model/resource.ts";
 
-/** The data file stays in the source folder, where the bundle also finds it. */
+/**
+ * The table of built-in resources. It stays in the source folder, where the bundle also finds it.
+ */
 const TABLE = new URL("./resources.json", import.meta.url);
 
 const ALL_VERBS = [
@@ -66,7 +68,7 @@ function rowOf(row: JsonObject, version: JsonObject): ResourceRow {
   };
 }
 
-/** A subresource whose body is the object itself has no kind or version in the table. */
+/** Parses a subresource. The table omits its kind and version if they are those of the object. */
 function subresourceOf(
   written: JsonObject,
   owner: { readonly group: string; readonly version: string; readonly kind: string },

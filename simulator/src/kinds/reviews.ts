@@ -5,7 +5,7 @@ import type { Resource } from "./model/resource.ts";
 
 type ReviewHandler = NonNullable<Resource["answer"]>;
 
-/** The embedded cluster has no authorization: its token allows everything. */
+/** The result of every access review. The embedded cluster has no authorization. */
 const ALLOWED: JsonObject = { allowed: true };
 
 const EVERYTHING: JsonObject = {

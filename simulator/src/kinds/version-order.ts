@@ -18,7 +18,7 @@ export function compareVersions(a: string, b: string): number {
   return compareUtf16(a, b);
 }
 
-/** Stage, then the newest first. */
+/** The sort key of a version: its stage, then its major and minor numbers in descending order. */
 function rankOf(version: string): readonly number[] {
   const parts = VERSION.exec(version)?.groups;
   if (parts === undefined) return [STAGES.length, 0, 0];

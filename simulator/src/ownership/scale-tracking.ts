@@ -121,7 +121,7 @@ function ownersOf({ live, resource }: ScaleWrite): {
   return { parent, owners: scaleOwners(parent, resource) };
 }
 
-/** The part of a `Scale` that can be owned. A 0 is left out, as in Go. */
+/** The part of a `Scale` that can be owned. Zero replicas are omitted, as in Go. */
 function scaleOf(object: JsonObject, resource: TrackedResource): JsonObject {
   const replicas = replicasOf(object, resource) ?? 0;
   return { spec: replicas === 0 ? {} : { replicas } };

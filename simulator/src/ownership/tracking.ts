@@ -111,7 +111,10 @@ function ownersBefore({ live, resource, subresource, now }: Apply, body: JsonObj
   });
 }
 
-/** `kubectl` may take over the fields of its own client-side applies without a conflict. */
+/**
+ * The conflicts that fail an unforced apply. `kubectl` may take over the fields of its own
+ * client-side applies.
+ */
 function blockingConflicts(
   { live, manager, resource }: Apply,
   conflicts: readonly Conflict[],
@@ -163,7 +166,8 @@ function chooseManagers({ live, next, subresource, resource }: Update): Managers
 }
 
 /**
- * An empty list resets only a built-in kind. For a custom resource it is the same as no list.
+ * Whether the request clears `managedFields`. `[{}]` always does, and `[]` only for a built-in
+ * kind.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#clearing-managedfields
  */
 function isReset(given: Json | undefined, { isCustom }: TrackedResource): boolean {
@@ -182,7 +186,7 @@ function zeroObject({ isCustom, schema }: TrackedResource): JsonObject {
   return isJsonObject(zero) ? zero : {};
 }
 
-/** Where `kubectl apply` without `--server-side` keeps what it applied last. */
+/** The annotation in which client-side `kubectl apply` stores its last configuration. */
 const ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration";
 const ANNOTATIONS_MAX_BYTES = 256 * 1024;
 

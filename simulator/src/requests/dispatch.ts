@@ -98,7 +98,7 @@ function handleObjectSubresource(call: ObjectCall, context: ClusterContext): Cal
   }
 }
 
-/** No containers run here, so there are no logs. */
+/** Handles `pods/log` with a fixed notice, because no container really runs. */
 function readLog(call: ObjectCall, context: ClusterContext): CallResult {
   requireLive(call, context);
   const text =

@@ -72,7 +72,7 @@ function asObject(schema: Schema): Pick<Schema, "properties"> {
   return { properties };
 }
 
-/** A CRD may add constraints to `name` and `generateName`. */
+/** The `ObjectMeta` schema, with any constraints that the CRD adds to `name` and `generateName`. */
 function metadataOf(written: Schema | undefined): Schema {
   const known = loadKubernetesTypes().named(OBJECT_META) ?? makeSchema({ type: "object" });
   const properties = new Map(known.properties);

@@ -37,7 +37,7 @@ function fillValue(value: Json, schema: Schema): Json {
   return value.map((item) => fillField(item, items));
 }
 
-/** A zero default has no effect on an `omitempty` field. */
+/** A field's default. A zero default has no effect on an `omitempty` field. */
 function defaultOf({ defaultValue, go }: Schema): Json | undefined {
   const isDropped = go?.zero === "dropped" && (defaultValue === "" || defaultValue === 0);
   return isDropped ? undefined : defaultValue;

@@ -23,7 +23,7 @@ export interface KubernetesTypes {
   ofKind(of: GroupVersionKind): Schema | undefined;
   /** By the name in the OpenAPI document, such as `io.k8s.api.core.v1.PodSpec`. */
   named(typeName: string): Schema | undefined;
-  /** All names, sorted; for the script that makes the table of field numbers. */
+  /** All type names, sorted. The script that generates the protobuf field table uses them. */
   readonly names: readonly string[];
 }
 
@@ -49,7 +49,7 @@ const SPECIAL: ReadonlyMap<string, Partial<Schema> & Pick<Schema, "type">> = new
 
 let loaded: KubernetesTypes | undefined;
 
-/** Reads the table that `npm run type-table` made, once for the process. */
+/** Loads the table that `npm run type-table` generates. The result is cached. */
 export function loadKubernetesTypes(): KubernetesTypes {
   loaded ??= buildTypes(readTable());
   return loaded;
@@ -60,7 +60,10 @@ function readTable(): JsonObject {
   return isJsonObject(table) ? table : {};
 }
 
-/** Types can be cyclic, so all are created first and their fields are filled in afterwards. */
+/**
+ * Builds the schemas. Types can be cyclic, so all are created first and their fields are filled in
+ * afterwards.
+ */
 function buildTypes(table: JsonObject): KubernetesTypes {
   const types = new Map<string, Schema>();
   const filled: { readonly properties: Map<string, Schema>; readonly row: Json }[] = [];
@@ -165,7 +168,7 @@ const SCALARS: ReadonlyMap<string, string> = new Map([
   ["number", "float64"],
 ]);
 
-/** What Go calls a scalar type; integers are named by their format. */
+/** Go's name for a scalar type. Integers are named by their format. */
 export function goScalarOf({ type, format }: Pick<Schema, "type" | "format">): string {
   return SCALARS.get(type) ?? format;
 }

@@ -1,9 +1,11 @@
 import type { Json, JsonObject } from "../../../src/core/model/object/json.ts";
 
 /**
- * The type of a value as the API server knows it: from the OpenAPI document of the built-in kinds, or from a CRD. It says how
- * values are checked, defaulted, merged and owned. The graph may be cyclic (a CRD's schema describes schemas), so a walk
- * follows a value, never the schema alone.
+ * The type of a value, from the OpenAPI document of the built-in kinds or from a CRD. It determines
+ * how values are validated, defaulted, merged and owned.
+ *
+ * The graph may be cyclic (a CRD's schema describes schemas), so a walk follows a value, never the
+ * schema alone.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy
  */
 export interface Schema {

@@ -52,8 +52,9 @@ const CODES = [
 ];
 
 /**
- * Converts such a system error to an `EmbeddedError`, and returns other errors unchanged.
- * @param where A phrase such as `into its folder /x`.
+ * Converts a system error about an unwritable path to an `EmbeddedError`, and returns other errors
+ * unchanged.
+ * @param targetPhrase Such as `into its folder /x`.
  */
 export function notWritable(error: unknown, where: string): unknown {
   const code = systemCode(error);

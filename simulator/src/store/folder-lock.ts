@@ -10,14 +10,14 @@ import { notRegularFile, readRegularFile, systemCode } from "./file-access.ts";
 const TRIES_MAX = 5;
 
 /**
- * How long an empty lock counts as being written. After that, its writer is assumed to have been
- * killed. The age is absolute, because the clock may be set back.
+ * How long an empty lock file counts as being written. After that, its writer is assumed to have
+ * been killed. A file from the future ages too, because the clock may be set back.
  */
 const WRITING_MS_MAX = 5000;
 
 const LOCK_BYTES_MAX = 64 * 1024;
 
-/** The process that holds a lock. `birth` is its start time. */
+/** The process that holds a lock. `birth`, a key of the lock file, is its start time. */
 interface Holder {
   readonly pid: number;
   readonly birth: string;
@@ -56,7 +56,10 @@ function createLock(path: string, text: string): boolean {
   }
 }
 
-/** @throws {EmbeddedError} If the holder is still running. */
+/**
+ * Removes the lock of a dead process.
+ * @throws {EmbeddedError} If the holder is still running.
+ */
 function clearDeadLock(path: string, token: string): void {
   const found = readLock(path);
   if (found === undefined) return;

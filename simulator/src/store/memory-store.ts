@@ -239,8 +239,8 @@ class ChangeFeed {
   }
 
   /**
-   * An exception from a listener is thrown to the caller. The changes still queued are delivered by
-   * the next call.
+   * Delivers a change. An exception from a listener is thrown to the caller, and the changes still
+   * queued are delivered by the next call.
    */
   tell(change: Change): void {
     // Copy the watchers, because one that subscribes later already sees this change in the store.

@@ -24,7 +24,10 @@ const LOG_BYTES_MIN = 8 * 1024 * 1024;
 /** While compaction keeps failing, the log may grow to this multiple of its normal limit. */
 const GRACE_MAX = 4;
 
-/** Larger than a snapshot with the longest log, and smaller than Node's limit for one read. */
+/**
+ * The largest state file that is read. It exceeds a snapshot with the longest log, and is below
+ * Node's limit for one read.
+ */
 const FILE_BYTES_MAX = 1024 * 1024 * 1024;
 
 interface StateFileOptions {
@@ -205,7 +208,7 @@ function writeSnapshot(path: string, lines: Iterable<Buffer>): { file: number; s
   }
 }
 
-/** Loops, because one system call may write only part of the buffer. */
+/** Writes the whole buffer. One system call may write only a part. */
 function writeWhole(file: number, bytes: Buffer, position: number): void {
   let written = 0;
   while (written < bytes.length) {

@@ -126,8 +126,8 @@ export function readState(bytes: Buffer, path: string): ReadState {
 }
 
 /**
- * Snapshot lines are never dropped, because a snapshot is synced to disk before it is renamed into
- * place.
+ * Drops corrupt lines at the end of the log. Snapshot lines are never dropped, because a snapshot
+ * is synced to disk before it is renamed into place.
  */
 function withoutBrokenEnd(lines: readonly Line[], snapshotEnd: number): readonly Line[] {
   let { length } = lines;

@@ -16,7 +16,7 @@ import { POD_COLUMNS } from "./pod-columns.ts";
 import { STORAGE_COLUMNS } from "./storage-columns.ts";
 import { WORKLOAD_COLUMNS } from "./workload-columns.ts";
 
-/** For kinds without their own columns, such as `Role`. */
+/** The columns of kinds without their own, such as `Role`. */
 const PLAIN_COLUMNS: readonly Column[] = [
   NAME_COLUMN,
   column("Created At", textCell("metadata", "creationTimestamp"), { type: "date" }),

@@ -15,7 +15,7 @@ import { ageSince, humanDuration } from "./cells/human-duration.ts";
 
 const RFC_3339 = /^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(?:\.\d+)?(?:[Zz]|[-+]\d\d:\d\d)$/;
 
-/** For CRDs without their own columns. */
+/** The columns of a CRD that declares none. */
 const PLAIN_COLUMNS: readonly Column[] = [
   NAME_COLUMN,
   column("Age", ageCell("metadata", "creationTimestamp"), { type: "date" }),

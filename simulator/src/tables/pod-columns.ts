@@ -133,7 +133,7 @@ function waitingReason(status: Json): string | undefined {
   return reason === "" ? undefined : reason;
 }
 
-/** Why a container has ended, `undefined` when it has not. */
+/** Why a container terminated, or `undefined` if it has not. */
 function endReason(status: Json): string | undefined {
   const ended = objectAt(status, "state", "terminated");
   if (ended === undefined) return undefined;

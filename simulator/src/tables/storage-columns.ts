@@ -17,7 +17,7 @@ import {
   wideColumn,
 } from "./cells/column.ts";
 
-/** In the order in which they are shown. */
+/** The access modes and their abbreviations, in display order. */
 const ACCESS_MODES: readonly { readonly mode: string; readonly short: string }[] = [
   { mode: "ReadWriteOnce", short: "RWO" },
   { mode: "ReadOnlyMany", short: "ROX" },
@@ -27,7 +27,7 @@ const ACCESS_MODES: readonly { readonly mode: string; readonly short: string }[]
 
 const CLASS_ANNOTATION = "volume.beta.kubernetes.io/storage-class";
 
-/** A class with one of them set to `true` is marked as the default. */
+/** The annotations that mark the default storage class when set to `true`. */
 const DEFAULT_ANNOTATIONS = [
   "storageclass.kubernetes.io/is-default-class",
   "storageclass.beta.kubernetes.io/is-default-class",
@@ -136,7 +136,7 @@ function claimCell(volume: JsonObject): string {
   return `${textAt(claim, "namespace") ?? ""}/${textAt(claim, "name") ?? ""}`;
 }
 
-/** An unbound claim shows no capacity. */
+/** Whether a claim has a volume. An unbound claim shows no capacity. */
 function isBound(claim: JsonObject): boolean {
   return (textAt(claim, "spec", "volumeName") ?? "") !== "";
 }

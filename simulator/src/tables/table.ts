@@ -69,7 +69,10 @@ export function renderTable(input: TableInput): JsonObject {
   };
 }
 
-/** The server's table of a kind without columns of its own has `null` instead of an empty list. */
+/**
+ * Whether these are the default columns, for which the real server sends `null` instead of empty
+ * rows.
+ */
 function isPlain(columns: readonly Column[]): boolean {
   return columns[1]?.name === "Created At";
 }

@@ -227,7 +227,7 @@ function containersCell(steps: readonly string[], field: "name" | "image"): Colu
 
 const METRICS_MAX = 2;
 
-/** Field of a metric by its type. */
+/** The spec field for each metric type. */
 const FIELDS: ReadonlyMap<string, string> = new Map([
   ["External", "external"],
   ["Pods", "pods"],

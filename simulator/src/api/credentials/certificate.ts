@@ -8,7 +8,7 @@ export interface Certificate {
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const VALID_DAYS = 5 * 365;
-/** Allows for a client whose clock is behind. */
+/** How far a certificate is backdated, for clients whose clock is behind. */
 const BACKDATED_DAYS = 1;
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
@@ -20,7 +20,8 @@ const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
  * @see https://www.rfc-editor.org/rfc/rfc5280
  */
 export async function makeCertificate(now: number): Promise<Certificate> {
-  // Slow to load, and rarely needed after the first start. The library requires the polyfill.
+  // These libraries are slow to load, and rarely needed after the first start. `@peculiar/x509`
+  // requires the polyfill.
   await import("reflect-metadata");
   const x509 = await import("@peculiar/x509");
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);

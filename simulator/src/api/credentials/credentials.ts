@@ -15,8 +15,8 @@ const TOKEN = /^[0-9a-f]{64}$/;
 const RENEW_MS = 30 * 24 * 60 * 60 * 1000;
 
 /**
- * Loads the certificate and token from `folder`, or creates them there with mode 0600. The folder
- * must exist. Without one, nothing is stored. `now` is in epoch milliseconds.
+ * Loads the certificate and token from `folder`, which must exist, or creates them there with mode
+ * 0600. If `folder` is `undefined`, nothing is stored. `now` is in epoch milliseconds.
  */
 export async function loadOrCreateCredentials(
   folder: string | undefined,

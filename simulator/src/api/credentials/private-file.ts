@@ -62,7 +62,7 @@ function findTemporaryFiles(path: string): readonly string[] {
  */
 export function writePrivateFile(path: string, text: string): void {
   const temporary = `${path}.new`;
-  // A leftover file may have wider permissions, which writing into it would keep.
+  // Writing into a leftover file would keep its permissions, which may be too wide.
   removeTemporaryFiles(path);
   try {
     writeFileSync(temporary, text, { mode: MODE, flag: "wx", flush: true });

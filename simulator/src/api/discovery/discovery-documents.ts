@@ -199,7 +199,9 @@ function discoverResource(resource: Resource): JsonObject {
   };
 }
 
-/** Built-in kinds omit a group and version that equal those of the resource. */
+/**
+ * The GVK of a response. Built-in kinds omit a group and version that equal those of the resource.
+ */
 function responseKind(
   { group, version, kind }: Pick<Resource, "group" | "version" | "kind">,
   owner: Resource,
@@ -212,7 +214,7 @@ function listField(key: string, values: readonly (string | JsonObject)[]): JsonO
   return values.length === 0 ? {} : { [key]: values };
 }
 
-/** Lets clients detect a change of the storage version. */
+/** The `storageVersionHash`, by which clients detect a change of the storage version. */
 function storageHash({ group, version, kind }: Resource): string {
   const digest = createHash("sha256").update(`${group}/${version}/${kind}`).digest();
   return digest.subarray(0, 8).toString("base64");

@@ -81,7 +81,7 @@ function operationOf(operation: JsonObject): Buffer {
   ]);
 }
 
-/** A query parameter, three unions deep. */
+/** Encodes a query parameter, nested as ParametersItem > Parameter > NonBodyParameter. */
 function parameterOf(parameter: Json): Buffer {
   const query = Buffer.concat([
     proto.text(QUERY_PARAMETER.in, "query"),
@@ -147,7 +147,7 @@ function typeOf(schema: Json): readonly Buffer[] {
   return type === undefined ? [] : [proto.message(SCHEMA.type, proto.text(1, type))];
 }
 
-/** The format holds arbitrary values as YAML, and JSON is valid YAML. */
+/** Encodes an `Any` message. It holds its value as YAML, and JSON is valid YAML. */
 function anyOf(value: Json): Buffer {
   return proto.text(ANY_YAML, `${JSON.stringify(value)}\n`);
 }

@@ -193,7 +193,9 @@ function wholeReply(request: ApiRequest, openApi: OpenApi): Reply {
     : reply;
 }
 
-/** A URL with an outdated hash redirects to the current one. */
+/**
+ * Serves one group version's document. A URL with an outdated hash redirects to the current one.
+ */
 function groupReply(path: string, request: ApiRequest, openApi: OpenApi): Reply {
   const isAccepted = parseAccept(request.accept).some(({ type }) =>
     JSON_MEDIA_RANGES.includes(type),

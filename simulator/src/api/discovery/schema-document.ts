@@ -1,7 +1,7 @@
 import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
 
-/** The versions differ in where types are stored, and in how int-or-string is described. */
+/** The OpenAPI versions differ in where types are stored, and in how int-or-string is described. */
 export type OpenApiVersion = "v2" | "v3";
 
 const PREFIX = { v2: "#/definitions/", v3: "#/components/schemas/" } as const;

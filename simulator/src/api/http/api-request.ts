@@ -36,7 +36,7 @@ function withoutParameters(header: string): string {
   return (header.split(";")[0] ?? "").trim().toLowerCase();
 }
 
-/** The whole path is decoded at once, so `%2F` separates segments like `/`. */
+/** URL-decodes the whole path at once, so `%2F` separates segments like `/`. */
 function decodePath(raw: string): string | undefined {
   if (!raw.startsWith("/")) return undefined;
   try {
@@ -46,7 +46,7 @@ function decodePath(raw: string): string | undefined {
   }
 }
 
-/** As in the real server. */
+/** The real server's limit for a request body. */
 const BODY_BYTES_MAX = 3 * 1024 * 1024;
 
 /**
@@ -77,7 +77,10 @@ export function isTooLong(message: IncomingMessage): boolean {
   return Number(message.headers["content-length"] ?? "0") > BODY_BYTES_MAX;
 }
 
-/** Keeps the connection open when reading stops early, because a response must still be sent. */
+/**
+ * Iterates over the body. Stopping early keeps the connection open, so that a response can still be
+ * sent.
+ */
 function bytesOf(message: IncomingMessage): AsyncIterable<Buffer> {
   return message.iterator({ destroyOnReturn: false });
 }

@@ -6,8 +6,8 @@ import type { Verb } from "./verb.ts";
 const OBJECT_TYPES = ["application/json", "application/yaml"];
 
 /**
- * Accepted in requests for built-in kinds, and never sent. Error messages list it for all kinds, as
- * the real server's do.
+ * The protobuf media type. It is accepted in requests for built-in kinds, and never sent. Error
+ * messages list it for all kinds, as the real server's do.
  */
 export const PROTOBUF = "application/vnd.kubernetes.protobuf";
 
@@ -37,7 +37,10 @@ interface AcceptEntry {
 /** Further entries of an `Accept` header are ignored. */
 const ENTRIES_MAX = 50;
 
-/** Error messages match the real server's, although responses here are never protobuf. */
+/**
+ * The media types that a 406 lists. They match the real server's, although responses here are never
+ * protobuf.
+ */
 const MEDIA_TYPES = [...OBJECT_TYPES, PROTOBUF];
 const WATCH_MEDIA_TYPES = ["application/json;stream=watch", `${PROTOBUF};stream=watch`];
 
@@ -76,8 +79,8 @@ export function chooseSyntax(accept: string): ResponseFormat["syntax"] {
 }
 
 /**
- * For built-in kinds, the real server first checks the bare media types, with a different error
- * message.
+ * Checks the media types without their parameters. The real server does this first for built-in
+ * kinds, with a different error message.
  */
 function checkTypes(entries: readonly AcceptEntry[], { verb }: NegotiationInput): void {
   const isList = verb === "list" || verb === "watch";

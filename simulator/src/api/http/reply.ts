@@ -16,7 +16,7 @@ export interface Reply {
   readonly body: string | Buffer;
 }
 
-/** Browsers, curl and wget get indented JSON, as from the real server. */
+/** The user agents that get indented JSON, as from the real server. */
 const INTERACTIVE_AGENTS = /^(?:curl|Wget|Mozilla\/5\.0)/;
 
 /** Kubernetes parses YAML 1.1, so strings such as `yes` and timestamps must be quoted. */
@@ -112,7 +112,8 @@ function isPretty({ query, userAgent }: ApiRequest): boolean {
 }
 
 /**
- * The total length of a response's warnings. Beyond it they are truncated, as in the real server.
+ * The maximum total length of a response's warnings. Beyond it, each is truncated, as in the real
+ * server.
  */
 const TOTAL_MAX = 4096;
 const CUT_MAX = 256;

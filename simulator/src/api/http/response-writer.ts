@@ -6,8 +6,8 @@ const CHUNK_BYTES = 64 * 1024;
 /** A client that has read nothing for this long may be disconnected when memory is needed. */
 const STALL_MS = 10_000;
 /**
- * So may a client whose average rate is below this, so that trickling reads cannot hold memory for
- * hours.
+ * A client that reads more slowly than this on average counts as stalled, so that it cannot hold
+ * memory for hours.
  */
 const READ_BYTES_MIN_PER_MS = 256;
 
@@ -77,7 +77,7 @@ export class ResponseWriter implements SlowResponse {
     this.#isWatch = true;
   }
 
-  /** The buffer may be shared with other responses, so it must not be modified. */
+  /** Queues bytes. The buffer may be shared with other responses, so it must not be modified. */
   send(bytes: Buffer): void {
     if (this.#isClosed || bytes.length === 0) return;
     if (this.#waiting.length === 0) this.#progressAtMs = performance.now();

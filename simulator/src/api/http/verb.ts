@@ -41,8 +41,7 @@ const VERBS_NEEDING_NAME: readonly Verb[] = ["update", "patch"];
 
 /**
  * The verb for a method and target, or `undefined` for a plain 404.
- *
- * @throws {StatusError} 404 or 405 if the kind does not support it.
+ * @throws {StatusError} 404 or 405 if the kind does not support the method.
  */
 export function chooseVerb(
   method: string,
@@ -85,7 +84,10 @@ function subresourceVerb(method: string, { resource, subresource }: ObjectsTarge
   return verb;
 }
 
-/** The real server handles custom resources in separate code, with different errors. */
+/**
+ * The verb for a custom resource. The real server handles these in separate code, with different
+ * errors.
+ */
 function customVerb(method: string, target: ObjectsTarget): Verb | undefined {
   const { resource, namespace, name, subresource } = target;
   const effectiveMethod = method === "HEAD" ? "GET" : method;
@@ -127,7 +129,9 @@ export function isConnection({ resource, subresource }: ObjectsTarget): boolean 
   return resource.group === "" && resource.plural === "pods" && CONNECTIONS.includes(subresource);
 }
 
-/** Such requests always fail: the pod is missing, or it has no real containers. */
+/**
+ * The error for `exec` and similar requests, which always fail because no container really runs.
+ */
 export function connectionError(target: ObjectsTarget, { store }: ClusterContext): StatusError {
   const { resource, namespace, name, subresource } = target;
   const pod = store.get({ group: "", plural: "pods", namespace, name });

@@ -15,7 +15,11 @@ const TABLE = new URL("./wire-fields.json", import.meta.url);
 const MAGIC = Buffer.from([0x6b, 0x38, 0x73, 0x00]);
 const DEPTH_MAX = 100;
 
-/** Field names by number, for each type. @see test/support/real/make-wire-table.ts */
+/**
+ * Field names by number, for each type. A name that starts with `>` is the type of an inlined
+ * struct.
+ * @see test/support/real/make-wire-table.ts
+ */
 type WireTable = ReadonlyMap<string, ReadonlyMap<number, string>>;
 
 /** Reads objects that typed clients, such as `kubectl create`, send as Protocol Buffers. */
@@ -54,7 +58,7 @@ export class ProtobufDecoder {
     return { apiVersion, kind, ...fields };
   }
 
-  /** `DeleteOptions` and the like belong to every group. */
+  /** The schema of a `meta.k8s.io` kind such as `DeleteOptions`, which belongs to every group. */
   #ofMeta(kind: string): Schema | undefined {
     return this.#types.named(`io.k8s.apimachinery.pkg.apis.meta.v1.${kind}`);
   }
@@ -139,7 +143,10 @@ function scalarOf(field: WireField, schema: Schema): Json | undefined {
   }
 }
 
-/** Some JSON strings are messages on the wire. An unset time is an empty message. */
+/**
+ * Decodes a JSON string. Quantities and times are messages on the wire, and an unset time is an
+ * empty message.
+ */
 function textOf(bytes: Buffer, format: string): string | undefined {
   switch (format) {
     case "byte":

@@ -18,7 +18,10 @@ interface WatchRequest extends Watched {
    * marks the stream's first event.
    */
   readonly shape: (object: JsonObject, isFirst: boolean) => JsonObject | undefined;
-  /** Watches with the same name share their serialized lines. `undefined` turns sharing off. */
+  /**
+   * Identifies the output format. Watches with the same key share serialized lines, and `undefined`
+   * turns sharing off.
+   */
   readonly form: string | undefined;
   readonly lineCache: WatchLineCache;
   /** Receives internal errors. */
@@ -183,7 +186,10 @@ class Watch {
     if (event !== undefined) this.#send(event, change);
   }
 
-  /** An internal error here must not fail the write that caused the event, or other watches. */
+  /**
+   * Sends an event. An internal error disconnects only this watch, and never fails the write that
+   * caused the event.
+   */
   #send(event: WatchEvent, change?: Change): void {
     if (this.#isClosed) return;
     try {
@@ -231,7 +237,7 @@ function lineOf(event: WatchEvent): Buffer {
   return Buffer.from(`${JSON.stringify(event)}\n`);
 }
 
-/** Jittered, so that watches that started together do not all reconnect at once. */
+/** A jittered timeout, so that watches that started together do not all reconnect at once. */
 function defaultTimeoutMs(): number {
   return Math.round(LIMITS.timeoutMs * (1 + Math.random()));
 }

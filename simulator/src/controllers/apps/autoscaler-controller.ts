@@ -22,7 +22,7 @@ import { normalEvent, omitZero, type Write, writeStatus } from "../runtime/write
 
 /**
  * Keeps the targets of HorizontalPodAutoscalers within their bounds. The simulator has no metrics,
- * which the autoscaler's status reports.
+ * so the status always reports `FailedGetResourceMetric`.
  * @see https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/
  */
 export function autoscalerController(): Controller {

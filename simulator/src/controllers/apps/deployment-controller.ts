@@ -111,8 +111,8 @@ function decide(location: ObjectLocation, view: ClusterView, clusterStartMs: num
 }
 
 /**
- * The next writes to the ReplicaSets. Each change triggers the next step. It is empty when only the
- * status needs updating.
+ * The next writes to the ReplicaSets, or none if only the status needs updating. Each write
+ * triggers another reconcile.
  */
 function nextSteps(state: DeploymentState, view: ClusterView): readonly Write[] {
   const { deployment, spec, sets } = state;

@@ -42,8 +42,8 @@ export interface ReplicaSets {
 }
 
 /**
- * Separates the current ReplicaSet from the old ones. It is the oldest whose template matches,
- * ignoring the hash label.
+ * Separates the current ReplicaSet from the old ones. The current one is the oldest whose template
+ * matches, ignoring the hash label.
  */
 export function sortReplicaSets(deployment: JsonObject, owned: readonly JsonObject[]): ReplicaSets {
   const oldestFirst = owned.toSorted(byAge);
@@ -122,7 +122,7 @@ export function currentAnnotations(
   };
 }
 
-/** The next reconcile detects scaling by comparing these annotations. */
+/** The desired and maximum replica annotations, by which the next reconcile detects scaling. */
 export function sizeAnnotations({ replicas, maxSurge }: DeploymentSpec): JsonObject {
   return { [DESIRED_REPLICAS]: `${replicas}`, [MAX_REPLICAS]: `${replicas + maxSurge}` };
 }
@@ -213,7 +213,7 @@ function oldSizes(spec: DeploymentSpec, sets: ReplicaSets): readonly number[] {
   return takeFrom(left, { most: left, count: available - needed });
 }
 
-/** Subtracts a total of `count` from the sizes in order, and at most `most[i]` from each. */
+/** Subtracts a total of `count` from the sizes in order, and at most `limits[i]` from each. */
 function takeFrom(
   sizes: readonly number[],
   { most, count }: { readonly most: readonly number[]; readonly count: number },

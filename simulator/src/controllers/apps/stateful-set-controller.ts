@@ -136,7 +136,7 @@ interface StatefulSetState {
   /** Pods with an ordinal below `start + partition` are not updated. */
   readonly partition: number;
   readonly minReadySeconds: number;
-  /** The pods that it controls, by ordinal. */
+  /** The StatefulSet's pods, by ordinal. */
   readonly pods: ReadonlyMap<number, JsonObject>;
   readonly history: RevisionHistory;
   /** Name of the revision that all pods had when the last rollout ended. */
@@ -170,7 +170,7 @@ function statefulSetState(
   };
 }
 
-/** The name of the revision that a pod was made from. */
+/** The name of a pod's ControllerRevision. */
 function podRevision(pod: JsonObject): string {
   return labelOf(pod, "controller-revision-hash") ?? "";
 }

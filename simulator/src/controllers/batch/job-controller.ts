@@ -121,7 +121,10 @@ function advance(state: JobState, view: ClusterView, pace: Pace): Decision {
   };
 }
 
-/** An outcome that is already recorded in the conditions is final. */
+/**
+ * The Job's outcome, or `undefined` while it runs. An outcome that the conditions already record is
+ * final.
+ */
 function decidedEnding(state: JobState): JobEnding | undefined {
   const decided = conditionsOf(state.job).find((each) =>
     ["SuccessCriteriaMet", "FailureTarget"].includes(textAt(each, "type") ?? ""),

@@ -152,7 +152,7 @@ function someOrNone(uids: readonly string[]): readonly string[] | undefined {
   return uids.length === 0 ? undefined : uids;
 }
 
-/** How a Job ends. */
+/** Whether a Job succeeded or failed, and why. */
 export interface JobEnding {
   readonly isComplete: boolean;
   readonly reason: string;

@@ -33,7 +33,10 @@ export function crdController(): Controller {
   return { name: "crd-controller", userAgent: "kube-apiserver", concerns, decide };
 }
 
-/** Deleting a CRD requeues the others in its group, because it may free a name. */
+/**
+ * Requeues a changed CRD, or the terminating CRD of a changed custom resource. Deleting a CRD also
+ * requeues the others in its group, because it may free a name.
+ */
 function concerns(change: Change, view: ClusterView): readonly ObjectLocation[] {
   const { place: location, kind, object } = change;
   if (isOf(location, CRDS)) {

@@ -46,8 +46,8 @@ export function garbageCollector(): Controller {
 }
 
 /**
- * Requeues an object that has owners or is terminating, the dependents of one whose deletion began
- * or ended, and any owners that lost a dependent.
+ * Requeues the object if it has owners or is terminating, its dependents when its deletion starts
+ * or finishes, and any owners that lost it as a dependent.
  */
 function concerns(change: Change, view: ClusterView): readonly ObjectLocation[] {
   const { place: location, kind, object, before } = change;
@@ -131,7 +131,10 @@ function unblockOwners(object: JsonObject, view: ClusterView): readonly Write[] 
   return [withMetadata(object, { ownerReferences })];
 }
 
-/** A cluster-scoped object cannot have a namespaced owner, and is never collected. */
+/**
+ * The Event for a cluster-scoped object with a namespaced owner. That reference is invalid, so the
+ * object is never collected.
+ */
 function warnOfInvalidNamespace(object: JsonObject, reference: Json): Write {
   const kind = `${textAt(reference, "apiVersion") ?? ""}/${textAt(reference, "kind") ?? ""}`;
   const owner = `${kind}, namespace: , name: ${textAt(reference, "name") ?? ""}, uid: ${textAt(reference, "uid") ?? ""}`;
@@ -205,7 +208,10 @@ function withoutFinalizer(object: JsonObject, finalizer: string): Write {
   return withMetadata(object, { finalizers: finalizersWithout(object, finalizer) });
 }
 
-/** A merge patch replaces a whole list; the resourceVersion guards it. */
+/**
+ * Patches metadata, with the uid and resourceVersion as preconditions, because a merge patch
+ * replaces whole lists.
+ */
 function withMetadata(object: JsonObject, metadata: JsonObject): Write {
   const guard = { uid: uidOf(object), resourceVersion: resourceVersionOf(object) };
   return mergePatch(object, { metadata: { ...guard, ...metadata } });

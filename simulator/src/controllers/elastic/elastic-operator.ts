@@ -237,7 +237,9 @@ interface ElasticState {
   readonly association: Association;
 }
 
-/** Established once the Elasticsearch has been rolled out for the first time. */
+/**
+ * The association is established once the referenced Elasticsearch has completed its first rollout.
+ */
 function associationOf(object: JsonObject, view: ClusterView): Association {
   const name = textAt(object, "spec", "elasticsearchRef", "name");
   if (name === undefined || name === "") return undefined;

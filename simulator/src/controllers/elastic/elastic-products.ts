@@ -8,7 +8,7 @@ import {
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import type { Collection } from "../../store/object-store.ts";
 
-/** A product whose objects the operator runs. */
+/** An Elastic product that the operator supports. */
 export interface ElasticProduct extends Collection {
   readonly kind: string;
   /** Used in the names of child objects, such as `es` in `main-es-http`. */

@@ -22,7 +22,7 @@ interface PodClock {
   nextAttemptMs: number;
   /** The number of consecutive failed attempts. */
   failures: number;
-  /** When a terminating pod has stopped. */
+  /** When a terminating pod's containers stop. */
   stopAt?: number;
   /** When the containers of a Job's pod exit. */
   finishAt?: number;
@@ -30,14 +30,14 @@ interface PodClock {
   lastMessage?: string;
 }
 
-/** The clocks of all pods. */
+/** The kubelet's state for all pods. */
 interface PodClocks {
-  /** Returns the clock of a pod, and creates it on first use. */
+  /** Returns the state of a pod, and creates it on first use. */
   of(pod: JsonObject, now: number): PodClock;
   forget(location: { readonly namespace: string; readonly name: string }): void;
 }
 
-/** Pods of one owner start one after another, `podStartMs` apart. */
+/** Creates the per-pod state. Pods of one owner get start times that are `podStartMs` apart. */
 export function openPodClocks(podStartMs: number): PodClocks {
   const clocks = new Map<string, PodClock>();
   const lastStartByOwner = new Map<string, number>();

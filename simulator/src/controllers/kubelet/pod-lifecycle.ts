@@ -255,8 +255,8 @@ function writeContainers(
 const KILLED = 137;
 
 /**
- * Stops a terminating pod within its grace period, and then deletes it. A pod that finalizers keep
- * ends as `Failed`.
+ * Stops a terminating pod within its grace period, and then deletes it. A pod with finalizers
+ * remains, in the phase `Failed`.
  * @see https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-termination
  */
 export function stopPod(sync: PodSync): Decision {

@@ -182,7 +182,9 @@ function servicePod(
   };
 }
 
-/** A named target port that the pod does not define is skipped. */
+/**
+ * Resolves a Service port for one pod. A named target port that the pod does not define is skipped.
+ */
 function portOnPod(port: Json, pod: JsonObject): readonly JsonObject[] {
   const target = valueAt(port, "targetPort") ?? valueAt(port, "port");
   const number = typeof target === "number" ? target : namedPort(pod, target);

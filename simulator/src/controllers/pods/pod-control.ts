@@ -24,7 +24,7 @@ interface PodExtras {
   readonly finalizers?: readonly string[];
 }
 
-/** A new pod of `owner` made from `template` (`metadata` and `spec`). */
+/** Builds a pod of `owner` from a pod template. */
 export function podFromTemplate(
   owner: JsonObject,
   template: JsonObject,
@@ -103,7 +103,10 @@ export function claimObjects(
     });
 }
 
-/** A merge patch replaces the whole list; the resourceVersion guards it. */
+/**
+ * Patches the owner references, with the resourceVersion as a precondition, because a merge patch
+ * replaces the whole list.
+ */
 function withOwners(object: JsonObject, owners: ReturnType<typeof ownersOf>): Write {
   const resourceVersion = textAt(object, "metadata", "resourceVersion") ?? "";
   return mergePatch(object, {

@@ -22,7 +22,9 @@ export interface RevisionHistory {
   readonly writes: readonly Write[];
 }
 
-/** How the two kinds name and label their revisions. */
+/**
+ * The hash label and annotations of a revision, which differ between StatefulSets and DaemonSets.
+ */
 interface RevisionStyle {
   readonly hashLabel: string;
   readonly annotations?: JsonObject;
@@ -103,7 +105,10 @@ export function hashOf(revision: JsonObject | undefined, style: RevisionStyle): 
   return textAt(revision, "metadata", "labels", style.hashLabel) ?? "";
 }
 
-/** The digits 0 to 9 as Kubernetes writes them in names, so that they spell no words. */
+/**
+ * The characters that replace the digits 0 to 9 in hashes, as in Kubernetes'
+ * `rand.SafeEncodeString`.
+ */
 const SAFE_DIGITS = "456789bcdf";
 
 /**

@@ -37,8 +37,8 @@ export interface Decision {
 export const NO_WRITES: Decision = { writes: [] };
 
 /**
- * Reconciles the objects of one kind. It is level-triggered: `concerns` maps a change to the
- * objects to requeue, and `decide` reads only the current state.
+ * Reconciles the objects of one kind. It is level-triggered: `affectedObjects` maps a change to the
+ * objects to requeue, and `reconcile` reads only the current state.
  * @see https://kubernetes.io/docs/concepts/architecture/controller/
  */
 export interface Controller {
@@ -48,7 +48,10 @@ export interface Controller {
   readonly userAgent: string;
   /** The objects to reconcile after a change to any object. */
   readonly concerns: (change: Change, view: ClusterView) => readonly ObjectLocation[];
-  /** It has no side effects, except on the controller's own timing state. */
+  /**
+   * Computes the writes for one object. It has no side effects, except on the controller's own
+   * timing state.
+   */
   readonly decide: (location: ObjectLocation, view: ClusterView) => Decision;
   /** The writes that report a failed write of the last decision. The task is retried regardless. */
   readonly reportError?: (
@@ -58,7 +61,9 @@ export interface Controller {
   ) => readonly Write[];
 }
 
-/** The 63 characters of a DNS label, less the random suffix. */
+/**
+ * The maximum length of a name prefix: the 63 characters of a DNS label, minus the random suffix.
+ */
 const BASE_MAX = 58;
 
 /** Appends a random suffix to `base`, as the API server does for `generateName`. */

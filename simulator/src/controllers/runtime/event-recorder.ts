@@ -26,7 +26,7 @@ export interface EventRecorder {
 /** Events are kept for an hour, as in a real cluster. */
 const KEPT_MS = 3_600_000;
 const KEPT_MAX = 1_500;
-/** Old Events are deleted after every this many new ones. */
+/** Expired Events are deleted each time this many have been recorded. */
 const SWEEP_EVERY = 50;
 
 /** Records, deduplicates and expires Events. The deduplication state does not survive a restart. */

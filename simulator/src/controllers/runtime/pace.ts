@@ -1,8 +1,8 @@
 /** The durations that the simulator uses, in milliseconds. */
 export interface Pace {
-  /** From scheduled to ready; the pods of one owner start one after another. */
+  /** The time from scheduled to ready. The pods of one owner start one after another. */
   readonly podStartMs: number;
-  /** From the request to delete a pod until it is gone, at most its grace period. */
+  /** The time from a pod's deletion request to its removal, capped by its grace period. */
   readonly podStopMs: number;
   /** How long the container of a Job runs. */
   readonly jobRunMs: number;
@@ -15,7 +15,7 @@ export interface Pace {
   readonly provisionMs: number;
 }
 
-/** Slow enough to follow on screen. */
+/** Durations that are slow enough to follow on screen. */
 export const HUMAN_PACE: Pace = {
   podStartMs: 1_600,
   podStopMs: 1_000,

@@ -93,7 +93,7 @@ function requestOf(write: ObjectWrite): Request {
   }
 }
 
-/** The uid makes sure that a new object of the same name is not deleted instead. */
+/** The body of a DELETE. Its uid precondition protects a newer object of the same name. */
 function deleteOptions({ of, options }: Extract<Write, { readonly kind: "delete" }>): JsonObject {
   const preconditions = { ...objectAt(options, "preconditions"), uid: uidOf(of) };
   return { apiVersion: "v1", kind: "DeleteOptions", ...options, preconditions };

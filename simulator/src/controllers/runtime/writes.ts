@@ -15,8 +15,8 @@ export interface EventText {
 }
 
 /**
- * One write that a controller requests. `object` and `of` are whole objects, whose kind and name
- * identify the target.
+ * One write that a controller requests. `object` and `target` are whole objects, whose kind and
+ * name identify what is written.
  */
 export type Write =
   | { readonly kind: "create"; readonly object: JsonObject }
@@ -33,7 +33,7 @@ export type Write =
       readonly patch: JsonObject;
       readonly subresource: "" | "status" | "scale";
     }
-  /** `options` as in the body of a DELETE; the uid is added. */
+  /** `options` is the DeleteOptions body, to which a uid precondition is added. */
   | { readonly kind: "delete"; readonly of: JsonObject; readonly options: JsonObject }
   | { readonly kind: "bind"; readonly pod: JsonObject; readonly node: string }
   | { readonly kind: "event"; readonly about: JsonObject; readonly event: EventText };
@@ -82,8 +82,8 @@ function eventWrite(about: JsonObject, event: EventText): Write {
 }
 
 /**
- * The object's finalizers without one, for a merge patch. An empty list becomes `null`, which
- * removes the field.
+ * The object's finalizers except `finalizer`, for a merge patch. An empty list becomes `null`,
+ * which removes the field.
  */
 export function finalizersWithout(object: JsonObject, finalizer: string): Json {
   const kept = listAt(object, "metadata", "finalizers").filter((each) => each !== finalizer);

@@ -154,7 +154,10 @@ function bindTo(claim: JsonObject, volume: JsonObject): readonly Write[] {
   });
 }
 
-/** `undefined` means the default class, and an empty string means no class. */
+/**
+ * The claim's storage class. `undefined` means the default class, and an empty string means no
+ * class.
+ */
 function classOf(claim: JsonObject): string | undefined {
   return textAt(claim, "spec", "storageClassName");
 }
@@ -167,8 +170,8 @@ function defaultClass(view: ClusterView): string | undefined {
 }
 
 /**
- * The volume for a claim: the one that it names, one reserved for it, or else the smallest free one
- * that fits.
+ * The volume for a claim: its `volumeName`, a volume reserved for it, or else the smallest free
+ * volume that fits.
  */
 function findVolume(
   claim: JsonObject,

@@ -64,7 +64,10 @@ function namedWarnings(next: JsonObject, live: JsonObject | undefined): readonly
   ];
 }
 
-/** Changed annotations count as a change, because they are copied to the ReplicaSets. */
+/**
+ * A Deployment's warnings. Changed annotations count as a template change, because they are copied
+ * to the ReplicaSets.
+ */
 function deploymentWarnings(next: JsonObject, live: JsonObject | undefined): readonly string[] {
   const isSame =
     live !== undefined &&
@@ -109,7 +112,7 @@ function jobWarnings(next: JsonObject, live: JsonObject | undefined): readonly s
   ];
 }
 
-/** The name of a workload becomes part of the names of its pods. */
+/** Warns if the name is not a DNS label, because it becomes part of pod names and hostnames. */
 function nameWarnings(object: JsonObject, use = "Pod names and hostnames"): readonly string[] {
   const errors = labelName(textAt(object, "metadata", "name") ?? "");
   return errors.length === 0

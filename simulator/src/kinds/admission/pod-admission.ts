@@ -216,7 +216,9 @@ function amountOf(resources: JsonObject, side: string, name: string): bigint {
 
 const MOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-/** The real server recognizes the tokens that it injected by this exact lifetime. */
+/**
+ * The lifetime of an injected token. The real server recognizes its own tokens by this exact value.
+ */
 const TOKEN_SECONDS = 3607;
 
 const SUFFIX_LENGTH = 5;

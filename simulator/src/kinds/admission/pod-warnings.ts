@@ -32,8 +32,7 @@ const PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution";
 
 /**
  * The warnings for a pod spec.
- *
- * @param at Its field path, such as `spec.template.spec`.
+ * @param fieldPath Such as `spec.template.spec`.
  */
 export function podWarnings(spec: JsonObject, at: string): readonly string[] {
   return [

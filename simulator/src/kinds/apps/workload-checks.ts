@@ -91,7 +91,7 @@ export function statefulSetErrors(object: JsonObject): readonly FieldError[] {
   ];
 }
 
-/** Runs only on create, because `volumeClaimTemplates` is immutable. */
+/** Validates `volumeClaimTemplates`. It runs only on create, because they are immutable. */
 export function claimTemplateErrors(object: JsonObject): readonly FieldError[] {
   return itemErrors(objectAt(object, "spec") ?? {}, "spec.volumeClaimTemplates", (claim, path) =>
     claimSpecErrors(objectAt(claim, "spec") ?? {}, `${path}.spec`),
@@ -270,7 +270,7 @@ function statefulStrategyErrors(strategy: JsonObject, at: string): readonly Fiel
   }
 }
 
-/** The real server's message shows its internal Go struct. */
+/** The strategy as the real server's internal Go struct, which its error message shows. */
 function goStrategy(strategy: JsonObject): JsonObject {
   return { Type: strategy["type"] ?? "", RollingUpdate: null };
 }

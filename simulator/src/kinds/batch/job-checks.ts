@@ -28,10 +28,13 @@ const NUMERIC_FIELDS = [
   "maxFailedIndexes",
 ];
 
-/** Applies to Indexed Jobs. */
+/** The maximum parallelism of an Indexed Job. */
 const PARALLELISM_MAX = 100_000;
 
-/** A label's 63 characters, minus 11 for the timestamp suffix of its Jobs' names. */
+/**
+ * The maximum length of a CronJob's name: 63 characters, minus 11 for the timestamp suffix of its
+ * Jobs' names.
+ */
 const CRON_NAME_MAX = 52;
 
 const UID_LABEL = "batch.kubernetes.io/controller-uid";
@@ -101,7 +104,7 @@ function isZone(zone: string): boolean {
   return zone === "UTC" || Intl.supportedValuesOf("timeZone").includes(zone) || isOldZone(zone);
 }
 
-/** Also accepts former names of time zones. */
+/** Whether `Intl` accepts the time zone, which includes aliases and former names. */
 function isOldZone(zone: string): boolean {
   try {
     return new Intl.DateTimeFormat("en", { timeZone: zone }).resolvedOptions().timeZone !== "";
@@ -152,8 +155,7 @@ function generatedErrors(object: JsonObject): readonly FieldError[] {
 
 /**
  * Validates a Job's spec, except for its selector.
- *
- * @param at Its field path, such as `spec.jobTemplate.spec`.
+ * @param fieldPath Such as `spec.jobTemplate.spec`.
  */
 function jobSpecErrors(spec: JsonObject, at: string): readonly FieldError[] {
   return [
@@ -249,7 +251,7 @@ const IMMUTABLE_FIELDS = [
   "successPolicy",
 ];
 
-/** These may change while a Job is suspended and has never started. */
+/** The pod template fields that may change while a Job is suspended and has never started. */
 const SCHEDULING_FIELDS = ["nodeSelector", "affinity", "tolerations", "schedulingGates"];
 
 /** @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#mutable-scheduling-directives */
@@ -259,7 +261,10 @@ export function jobUpdateErrors(next: JsonObject, live: JsonObject): readonly Fi
   );
 }
 
-/** An Indexed Job may change `completions` together with `parallelism`. */
+/**
+ * Rejects a change to an immutable field. An Indexed Job may change `completions` together with
+ * `parallelism`.
+ */
 function fieldErrors(next: JsonObject, live: JsonObject, field: string): readonly FieldError[] {
   const spec = objectAt(next, "spec") ?? {};
   const isElastic =

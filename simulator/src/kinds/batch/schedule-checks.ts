@@ -30,7 +30,7 @@ const DESCRIPTORS = new Set([
 
 const EVERY = "@every ";
 
-/** Unambiguous, so that a long input cannot cause backtracking. */
+/** A Go duration. The pattern is unambiguous, so that a long input cannot cause backtracking. */
 const DURATION = /^[+-]?(?:0|(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|ms|s|m|h))+$/;
 
 /**

@@ -2,7 +2,7 @@ import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/ob
 import { type FieldError, invalid, required, tooManyBytes } from "../../base/field-error.ts";
 import { configKey } from "../../base/name-syntax.ts";
 
-/** The total size of a ConfigMap's or Secret's values, in bytes. */
+/** The maximum total size of a ConfigMap's or Secret's values, in bytes. */
 const SIZE_MAX = 1_048_576;
 
 const ACCOUNT_NAME = "kubernetes.io/service-account.name";

@@ -47,8 +47,8 @@ export function applyBuiltInDefaults(object: JsonObject, schema: Schema): JsonOb
 }
 
 /**
- * Applies fixed defaults, then the type's rule, then recurses, because a rule may add an object
- * that needs defaults itself.
+ * Applies a struct's fixed defaults and then its dependent ones. It recurses last, because those
+ * may add an object that needs defaults itself.
  */
 function filledStruct(object: JsonObject, schema: Schema): JsonObject {
   const type = schema.typeName.split(".").slice(-3).join(".");

@@ -52,7 +52,7 @@ export function crdErrors(object: JsonObject): readonly FieldError[] {
   ];
 }
 
-/** Runs only on create, because the group and plural are immutable. */
+/** Checks that the name is `PLURAL.GROUP`. It runs only on create, because both are immutable. */
 export function crdNameErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const name = textAt(object, "metadata", "name") ?? "";
@@ -199,8 +199,8 @@ function storedErrors(object: JsonObject, versions: readonly JsonObject[]): read
 }
 
 /**
- * The real server's message shows its internal Go struct, without the parts that all versions
- * share.
+ * A version as the real server's internal Go struct, which its error message shows without the
+ * parts that all versions share.
  */
 function goVersion(version: JsonObject): JsonObject {
   return {

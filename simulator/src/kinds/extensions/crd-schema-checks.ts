@@ -202,7 +202,7 @@ function patternErrors(schema: JsonObject, at: string): readonly FieldError[] {
   return isOpen ? [invalid(at, pattern, text)] : [];
 }
 
-/** A default must fit its own schema, and nothing of it may be pruned. */
+/** Checks that a default matches its own schema, and has no field that would be pruned. */
 function defaultErrors(schema: JsonObject, at: string): readonly FieldError[] {
   const value = schema["default"];
   if (value === undefined || !TYPES.includes(textAt(schema, "type") ?? "")) return [];

@@ -98,7 +98,10 @@ export interface Resource extends ResourceRow {
   readonly scale: ScalePaths | undefined;
   /** The schema of the whole object. */
   readonly schema: Schema;
-  /** Comes from a CRD: no strategic merge patch, unknown fields pruned by its schema. */
+  /**
+   * Whether a CRD defines the kind. Its schema then prunes unknown fields, and strategic merge
+   * patches are not supported.
+   */
   readonly isCustom: boolean;
   /** All versions in its CRD, served or not, because managedFields may refer to any of them. */
   readonly versions?: readonly string[];

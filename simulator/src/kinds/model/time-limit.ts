@@ -2,8 +2,8 @@ import { type Context, createContext, Script } from "node:vm";
 import { StatusError } from "../../base/status-error.ts";
 
 /**
- * The total for the expensive steps of one request. Requests run one at a time, so a slow one
- * blocks all clients.
+ * The time limit for all expensive steps of one request. Requests run one at a time, so a slow
+ * request blocks all clients.
  */
 const TIME_MS_MAX = 1_500;
 
@@ -70,7 +70,7 @@ function runWithin<T>(compute: () => T, timeMsMax: number): T {
   return done.value;
 }
 
-/** The VM context is reused, because creating one costs more than most computations. */
+/** Returns the VM context. It is reused, because creating it costs more than most computations. */
 function openSandbox(): NonNullable<typeof sandbox> {
   if (sandbox !== undefined) return sandbox;
   const globals: SandboxGlobals = { run: doNothing };

@@ -90,8 +90,9 @@ function familiesOf(service: JsonObject): JsonObject {
 }
 
 /**
- * @param isShared Whether equal port numbers with different protocols share a node port. True only
- * on create.
+ * Allocates the missing node ports.
+ * @param sharesNodePorts Whether equal port numbers with different protocols share a node port.
+ * True only on create.
  */
 function withPorts(
   service: JsonObject,
@@ -251,7 +252,10 @@ function keyOf(service: JsonObject): string {
 
 const NETWORK = "10.0.0.";
 
-/** Lower addresses are reserved for explicit requests. The real server allocates them last. */
+/**
+ * The lowest host number that is allocated automatically. Lower ones are reserved for explicit
+ * requests; the real server allocates them last.
+ */
 const FIRST_ADDRESS = 17;
 
 const LAST_ADDRESS = 254;
@@ -302,7 +306,10 @@ const FIRST_PORT = 30_000;
 
 const LAST_PORT = 32_767;
 
-/** The lowest ports are reserved for explicit requests. The real server allocates them last. */
+/**
+ * How many of the lowest ports are reserved for explicit requests. The real server allocates them
+ * last.
+ */
 const STATIC_PORTS = 86;
 
 /**

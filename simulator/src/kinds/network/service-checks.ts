@@ -159,7 +159,9 @@ function nodePortErrors(service: JsonObject, spec: JsonObject): readonly FieldEr
   );
 }
 
-/** The real server's message shows its Go struct, without the port's name and target. */
+/**
+ * A port as the real server's Go struct, which its error message shows without the name and target.
+ */
 function goPort(port: JsonObject): JsonObject {
   return {
     Name: "",

@@ -38,8 +38,7 @@ const NAMESERVERS_MAX = 3;
 
 /**
  * Validates a pod spec, in the real server's order.
- *
- * @param at Its field path, such as `spec.template.spec`.
+ * @param fieldPath Such as `spec.template.spec`.
  */
 export function podSpecErrors(spec: JsonObject, at: string): readonly FieldError[] {
   return [
@@ -145,8 +144,7 @@ const NO_MATCH = "`selector` does not match template `labels`";
 
 /**
  * Validates a pod template.
- *
- * @param at Its field path, such as `spec.template`.
+ * @param fieldPath Such as `spec.template`.
  */
 export function templateErrors(template: JsonObject, at: string): readonly FieldError[] {
   const spec = objectAt(template, "spec") ?? {};

@@ -40,7 +40,9 @@ export function podUpdateErrors(next: JsonObject, live: JsonObject): readonly Fi
   return isSame ? errors : [...errors, forbidden("spec", ALLOWED)];
 }
 
-/** An update reports a missing image once more than a create does. */
+/**
+ * Requires each image. The real server checks this again on update, and so reports the error twice.
+ */
 function imageErrors(spec: JsonObject, list: string): readonly FieldError[] {
   return listAt(spec, list).flatMap((container, index) =>
     requiredErrors(objectAt(container) ?? {}, `spec.${list}[${index}].image`),

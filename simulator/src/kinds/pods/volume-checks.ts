@@ -57,7 +57,10 @@ const POD_FIELDS = [
 
 const TOKEN_SECONDS_MIN = 600;
 
-/** In the real server's validation order. Sources with an empty check are accepted as they are. */
+/**
+ * The validator of each volume source, in the real server's order. Sources with an empty check are
+ * accepted as they are.
+ */
 const SOURCES: ReadonlyMap<string, ObjectCheck> = new Map<string, ObjectCheck>([
   ["emptyDir", emptyDirErrors],
   ["hostPath", hostPathErrors],
@@ -177,7 +180,7 @@ function ephemeralErrors(source: JsonObject, at: string): readonly FieldError[] 
   return claimSpecErrors(spec, `${at}.volumeClaimTemplate.spec`);
 }
 
-/** The real server reports these errors at the source's path, without the item's index. */
+/** Validates a downward API source. The real server reports its errors without the item's index. */
 function downwardErrors(source: JsonObject, at: string): readonly FieldError[] {
   return [
     ...modeErrors(source, `${at}.defaultMode`),

@@ -60,8 +60,7 @@ export function objectErrors(
 
 /**
  * Validates each object in a list.
- *
- * @param path The list's field path, whose last part is its name in `owner`.
+ * @param path The list's field path, whose last part is its name in `parent`.
  */
 export function itemErrors(
   owner: JsonObject,
@@ -114,7 +113,7 @@ export function immutableField(path: string): Strategy["validateUpdate"] {
 
 export const PORT_MAX = 65_535;
 
-/** In the order of the error message. */
+/** The protocols, in the order of the error message. */
 export const PROTOCOLS = ["SCTP", "TCP", "UDP"];
 
 const PORT_TEXT = "must be between 1 and 65535, inclusive";
@@ -164,9 +163,8 @@ export function isZeroOrInvalid(intOrPercent: Json | undefined): boolean {
 }
 
 /**
- * Validates the first of the `choices` that `owner` has, and forbids the others.
- *
- * @param what Names the choice in messages, such as `volume type`.
+ * Validates the first of the `choices` that `parent` has, and forbids the others.
+ * @param description Names the choice in messages, such as `volume type`.
  */
 export function oneOfErrors(
   owner: JsonObject,

@@ -44,12 +44,12 @@ export function managerIdentity({ name, operation, subresource, apiVersion }: Id
   });
 }
 
-/** Owns the fields that an object had before ownership was tracked. */
+/** The manager of the fields that an object had before ownership was tracked. */
 export const UNKNOWN_MANAGER = "before-first-apply";
 
 /**
- * Removes the fields that a write touched from all managers except `self`. Managers left without
- * fields are dropped.
+ * Removes the fields that a write touched from all managers except `writerIdentity`. Managers left
+ * without fields are dropped.
  */
 export function removeChangedFields(
   managers: Managers,
@@ -73,7 +73,8 @@ const BUCKET_NAME = "ancient-changes";
 
 /**
  * Keeps at most ten Update entries, by merging the oldest of each API version into
- * `ancient-changes`. An entry is merged only once a second one of its version must go.
+ * `ancient-changes`. Merging starts at the second-oldest entry of a version, because a single entry
+ * would only be renamed.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 export function limitUpdaters(managers: Managers): Managers {
@@ -167,7 +168,7 @@ function managerText({ name, operation, subresource, apiVersion }: Manager): str
   return `${JSON.stringify(name)}${through}${using}`;
 }
 
-/** The server lists all members of one level before their children. */
+/** The paths of a set in the real server's order: all members of one level, then their children. */
 function membersFirst(set: FieldSet, prefix: FieldPath): readonly FieldPath[] {
   const nodes = sortedNodes(set);
   return [

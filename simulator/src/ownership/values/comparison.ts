@@ -18,7 +18,7 @@ type ChangeKind = "added" | "modified" | "removed";
 /** The paths at which two values differ. Added and removed containers are members too. */
 export type Comparison = Readonly<Record<ChangeKind, FieldSet>>;
 
-/** The changes to one value (`own`) and to its descendants. */
+/** The changes to one value (`selfChanges`) and to its descendants. */
 interface Difference extends Comparison {
   readonly own: readonly ChangeKind[];
 }

@@ -86,7 +86,8 @@ function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Js
     const text = textOf(item, options.list);
     const next = shared[0];
     if (!own.has(text)) merged.push(item);
-    // Only a duplicate live item can appear when none is expected. One configured item replaces it.
+    // All shared items are merged, so this live item is a duplicate. The next configured item
+    // replaces it.
     else if (next === undefined) takeUntil(Math.min(taken + 1, wanted.length));
     else if (wanted[next]?.text === text) {
       takeUntil(next + 1);
@@ -97,7 +98,7 @@ function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Js
   return merged;
 }
 
-/** All invalid items share the empty key. */
+/** The key of a list item. All invalid items share the empty key. */
 function textOf(item: Json, list: Schema): string {
   const found = itemElement(item, list);
   return found.kind === "element" ? found.text : "";

@@ -18,11 +18,11 @@ import { ownedSet } from "./field-sets.ts";
 import { fieldTypeOf, itemElement, typeValue } from "./typed-value.ts";
 
 interface Ownership {
-  /** What the applier owned before. */
+  /** The fields that the applier owned before this apply. */
   readonly last: FieldSet;
-  /** What it owns now. */
+  /** The fields that the applier owns now. */
   readonly own: FieldSet;
-  /** What the others own. */
+  /** The fields of each other manager. */
   readonly others: readonly FieldSet[];
 }
 
@@ -111,7 +111,10 @@ function removeFields(fields: JsonObject, set: FieldSet, schema: Schema): Json {
   return kept.length === 0 ? null : Object.fromEntries(kept);
 }
 
-/** A scalar has no children to remove, and an atomic value cannot be removed in part. */
+/**
+ * Removes paths below a leaf. A scalar is unchanged. An atomic value becomes null, because it
+ * cannot be removed in part.
+ */
 function leafWithout(value: Json): Json {
   return typeof value === "object" ? null : value;
 }

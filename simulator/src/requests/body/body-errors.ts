@@ -128,7 +128,10 @@ export function duplicateErrors(duplicates: ReadonlyMap<string, number>): readon
   return [...duplicates.keys()].map((field) => `duplicate field "${field}"`);
 }
 
-/** The decoder for built-in kinds does not descend into unknown fields. */
+/**
+ * Drops duplicates inside unknown fields, into which the decoder for built-in kinds does not
+ * descend.
+ */
 function duplicatesInKnownFields({
   unknownFields,
   duplicates,

@@ -1,6 +1,6 @@
 import type { Step } from "../../../../src/core/model/object/json.ts";
 
-/** What `JSON.parse` does not report. */
+/** The details of a JSON text that `JSON.parse` does not report. */
 interface JsonScan {
   /** The syntax error, in the words of Go's decoder. `undefined` for valid JSON. */
   readonly wrong: string | undefined;
@@ -43,8 +43,7 @@ interface Scan {
 }
 
 /**
- * Finds duplicate keys, and words syntax errors as Go does.
- *
+ * Finds duplicate keys, and reports syntax errors with Go's messages.
  * @see https://pkg.go.dev/encoding/json#SyntaxError
  */
 export function scanJson(text: string, { withOffsets }: { withOffsets: boolean }): JsonScan {
@@ -58,7 +57,7 @@ export function scanJson(text: string, { withOffsets }: { withOffsets: boolean }
   return { wrong: scan.wrong, duplicates, offsets: offsets ?? new Map() };
 }
 
-/** Returns whether a valid value follows. If not, `scan.wrong` is set. */
+/** Returns whether a valid value follows. If not, `scan.error` is set. */
 function scanValue(scan: Scan): boolean {
   skip(scan, SPACE);
   const first = scan.text[scan.at] ?? "";
@@ -194,7 +193,10 @@ function fail(scan: Scan, where: string): false {
   return false;
 }
 
-/** Go's decoder reads bytes, so it reports the first byte of a non-ASCII character. */
+/**
+ * Quotes a character as Go's decoder does. It reads bytes, so it reports the first byte of a
+ * non-ASCII character.
+ */
 function characterText(codePoint: number): string {
   const first =
     codePoint < 0x80 ? codePoint : (Buffer.from(String.fromCodePoint(codePoint))[0] ?? 0);

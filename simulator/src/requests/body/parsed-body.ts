@@ -16,7 +16,9 @@ export type ParsedBody =
       readonly value: Json;
       /** Repeated keys of a JSON text, with their offsets. */
       readonly duplicates: ReadonlyMap<string, number>;
-      /** Repeated keys of a YAML text as its decoder words them: `line 4: key "b" already set in map`. */
+      /**
+       * The errors for duplicate keys of a YAML text, such as `line 4: key "b" already set in map`.
+       */
       readonly repeats: readonly string[];
     }
   | { readonly ok: false; readonly wrong: string };
@@ -56,8 +58,8 @@ export function parseYamlBody(text: string): ParsedBody {
 }
 
 /**
- * Most YAML bodies are JSON, which parses much faster. Returns `undefined` if the YAML parser is
- * needed.
+ * The fast path for a YAML body that is JSON, as most are. Returns `undefined` if the YAML parser
+ * is needed.
  */
 function parseAsJson(text: string): ParsedBody | undefined {
   if (!text.startsWith("{") || LONG_NUMBER.test(text)) return undefined;

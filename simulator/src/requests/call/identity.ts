@@ -36,7 +36,10 @@ export function findLive(call: ObjectCall, context: ClusterContext): JsonObject 
   return stored === undefined ? undefined : inVersion(stored, call.resource);
 }
 
-/** As `findLive`. @throws {StatusError} 404 when there is none. */
+/**
+ * Like `findLive`, for an object that must exist.
+ * @throws {StatusError} 404.
+ */
 export function requireLive(call: ObjectCall, context: ClusterContext): JsonObject {
   const live = findLive(call, context);
   if (live === undefined) throw notFound(call.resource, call.name);
@@ -61,7 +64,10 @@ export function matchNamespace(object: JsonObject, call: ObjectCall): JsonObject
   return { ...object, metadata: { ...metadata, namespace: call.namespace } };
 }
 
-/** As `matchNamespace`, and the name must be that of the path. @throws {StatusError} 400. */
+/**
+ * Like `ensureNamespaceMatches`, and also checks the name against the path.
+ * @throws {StatusError} 400.
+ */
 export function matchIdentity(object: JsonObject, call: ObjectCall): JsonObject {
   const matched = matchNamespace(object, call);
   const name = textAt(object, "metadata", "name") ?? "";

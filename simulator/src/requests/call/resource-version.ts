@@ -20,8 +20,8 @@ export function readVersion(resourceVersion: string): number {
 }
 
 /**
- * Reads are always current, so only a resourceVersion from the future can fail.
- *
+ * Rejects a resourceVersion that the store has not reached. Older ones are accepted, because reads
+ * are always current.
  * @throws {StatusError} 500 for an invalid resourceVersion, 504 for a future one.
  */
 export function checkNotInFuture(

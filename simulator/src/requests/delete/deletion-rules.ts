@@ -19,9 +19,9 @@ export interface DeleteOptions {
   readonly isDryRun: boolean;
   /** `undefined` selects the kind's default. */
   readonly graceSeconds: number | undefined;
-  /** A precondition. Empty if unset. */
+  /** The uid precondition. Empty if unset. */
   readonly uid: string;
-  /** A precondition. Empty if unset. */
+  /** The resourceVersion precondition. Empty if unset. */
   readonly resourceVersion: string;
   /** `undefined` selects the kind's default. */
   readonly propagation: Propagation | undefined;
@@ -76,7 +76,10 @@ function markObject(live: JsonObject, deletion: DeletionContext): JsonObject {
   return withMetadata(held, { ...end, ...next, deletionGracePeriodSeconds: grace });
 }
 
-/** A second delete can only shorten the grace period, which still counts from the first delete. */
+/**
+ * Applies a second delete, which can only shorten the grace period. The period still counts from
+ * the first delete.
+ */
 function shortenGrace(object: JsonObject, { options, now }: DeletionContext): JsonObject {
   const previous = numberAt(object, "metadata", "deletionGracePeriodSeconds") ?? 0;
   const requested = options.graceSeconds ?? previous;
@@ -91,7 +94,7 @@ function shortenGrace(object: JsonObject, { options, now }: DeletionContext): Js
   });
 }
 
-/** A namespace's own finalizer keeps it until it is empty. */
+/** Marks a namespace as terminating. Its `kubernetes` finalizer keeps it until it is empty. */
 function markNamespace(live: JsonObject, deletion: DeletionContext): JsonObject {
   const held = markFinalizers(live, deletion);
   if (isTerminating(live)) return held;
@@ -99,7 +102,9 @@ function markNamespace(live: JsonObject, deletion: DeletionContext): JsonObject 
   return { ...marked, status: { ...objectAt(marked, "status"), phase: "Terminating" } };
 }
 
-/** A cleanup finalizer keeps a CRD until its custom resources are deleted. */
+/**
+ * Marks a CRD as terminating. A cleanup finalizer keeps it until its custom resources are deleted.
+ */
 function markDefinition(live: JsonObject, { now }: DeletionContext): JsonObject {
   const finalizers = textsAt(live, "metadata", "finalizers");
   const condition: JsonObject = {

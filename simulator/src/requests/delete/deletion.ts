@@ -127,7 +127,7 @@ function checkPreconditions(removal: Removal): void {
     checkAsStored(removal);
     return;
   }
-  // This message of the real server has the kind where others have the resource.
+  // The real server names the kind here, and not the resource as in other conflicts.
   const named = { group: resource.group, plural: resource.kind };
   const uid = textAt(live, "metadata", "uid") ?? "";
   if (options.uid !== "" && options.uid !== uid) {

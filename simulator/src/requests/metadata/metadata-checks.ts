@@ -20,7 +20,7 @@ import type { Resource } from "../../kinds/model/resource.ts";
 import { negativeErrors } from "../../kinds/syntax/field-checks.ts";
 import { labelErrors } from "../../kinds/syntax/selector.ts";
 
-/** The total size of an object's annotations, in bytes. */
+/** The maximum total size of an object's annotations, in bytes. */
 const ANNOTATIONS_SIZE_MAX = 262_144;
 const STANDARD_FINALIZERS: ReadonlySet<string> = new Set([
   "kubernetes",

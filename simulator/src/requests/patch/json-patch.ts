@@ -154,7 +154,7 @@ const OPERATIONS: ReadonlyMap<string, Apply> = new Map<string, Apply>([
   ["test", applyTest],
 ]);
 
-/** The only operation that can target the root. */
+/** Applies `replace`, the only operation that can target the root. */
 function applyReplace(document: PatchDocument, { path, value = null }: PatchOperation): void {
   if (path === "") document.replaceRoot(value);
   else document.replace(stepsOf(path), value);

@@ -39,6 +39,7 @@ export class PatchDocument {
   }
 
   /**
+   * The patched document.
    * @throws {PatchFailure} if it is nested so deeply that recursive code would overflow the stack.
    */
   get value(): Json {
@@ -207,7 +208,10 @@ function sizeOf(value: Json): number {
   return Object.keys(value).reduce((size, key) => size + key.length + 4, 1);
 }
 
-/** @throws {PatchFailure} unless the key is an index below `length`. */
+/**
+ * Parses a list index. A negative one counts from the end.
+ * @throws {PatchFailure} unless it is below `length`.
+ */
 function indexOf(key: string, length: number): number {
   const written = /^-?[0-9]+$/.test(key) ? Number(key) : Number.NaN;
   const index = written < 0 ? written + length : written;

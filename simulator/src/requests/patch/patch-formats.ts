@@ -170,7 +170,9 @@ function badPatch(value: string, reason: string): StatusError {
   return invalidObject({ group: "", kind: "", name: "" }, [invalid("patch", value, reason)]);
 }
 
-/** The server's patch libraries write objects that they touched with sorted keys, and leave the others as they were. */
+/**
+ * Sorts the keys of each object that the patch changed, as the real server's patch libraries do.
+ */
 function sortedWhereTouched(value: JsonObject, live: JsonObject | undefined): JsonObject {
   if (value === live) return value;
   const entries = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1));
@@ -183,7 +185,8 @@ function sortedWhereTouched(value: JsonObject, live: JsonObject | undefined): Js
 }
 
 /**
- * Merges a patch into a value: objects key by key, null removes, all else replaces.
+ * Applies a JSON merge patch: objects are merged by key, null removes a key, and any other value
+ * replaces it.
  * @see https://www.rfc-editor.org/rfc/rfc7386
  */
 export function mergePatch(target: Json | undefined, patch: Json): Json {
@@ -193,6 +196,6 @@ export function mergePatch(target: Json | undefined, patch: Json): Json {
     if (value === null) members.delete(key);
     else members.set(key, mergePatch(members.get(key), value));
   }
-  // `fromEntries` makes own members of all keys, `__proto__` as well.
+  // `fromEntries` creates an own property for every key, even `__proto__`.
   return Object.fromEntries(members);
 }

@@ -92,8 +92,8 @@ function locationIn(
 }
 
 /**
- * Items of built-in kinds omit apiVersion and kind. Custom ones keep them, and their list always
- * has `continue`.
+ * The body of a list response. Items of built-in kinds omit apiVersion and kind. Custom resources
+ * keep them, and their list always has `continue`.
  */
 function listBody(
   items: readonly JsonObject[],
@@ -183,7 +183,8 @@ function checkVersion(version: string): void {
 }
 
 /**
- * A paged list with a resourceVersion uses exactly that version, so that its pages are consistent.
+ * Whether to list at exactly the requested resourceVersion. A paged list does so by default, so
+ * that its pages are consistent.
  */
 function isExact(query: URLSearchParams, limit: number): boolean {
   const version = query.get("resourceVersion") ?? "";

@@ -102,15 +102,15 @@ function updateErrors(
   ];
 }
 
-/** A custom object's status is validated on its own, so the messages use paths relative to it. */
+/**
+ * Makes an error's path relative to `status`, because a custom resource's status is validated on
+ * its own.
+ */
 function asOfStatus(error: FieldError): FieldError {
   return { ...error, detail: error.detail.replace(/^status\.?(?=\S* in body )/, "") };
 }
 
-/**
- * An empty managedFields list requests a reset, so it must survive defaulting, which drops empty
- * lists.
- */
+/** Restores an empty managedFields list, which requests a reset and which defaulting drops. */
 function withManagers(filled: JsonObject, { metadata }: JsonObject): JsonObject {
   const managedFields = valueAt(metadata, "managedFields");
   if (!isJsonEqual(managedFields, [])) return filled;
@@ -184,8 +184,8 @@ function statusMetadata(next: JsonObject, live: JsonObject, { resource }: Object
 }
 
 /**
- * In a custom resource's status update, metadata changes count for managedFields but are not
- * stored.
+ * Restores the live metadata in a custom resource's status update, where changes count for
+ * managedFields but are not stored.
  */
 function resetStatusMetadata(next: JsonObject, live: JsonObject): JsonObject {
   const previous = objectAt(live, "metadata") ?? {};
@@ -234,7 +234,10 @@ function annotationsOf(object: JsonObject): JsonObject {
   return objectAt(object, "metadata", "annotations") ?? {};
 }
 
-/** A change of only the timestamps in managedFields is not stored. */
+/**
+ * Whether two objects differ at most in the timestamps of managedFields. Such a change is not
+ * stored.
+ */
 function isEqualIgnoringTimes(a: JsonObject, b: JsonObject): boolean {
   const { metadata: aMetadata, ...aRest } = a;
   const { metadata: bMetadata, ...bRest } = b;

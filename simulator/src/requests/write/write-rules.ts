@@ -55,7 +55,7 @@ export function isUnconditional(resource: Resource): boolean {
   return !resource.isCustom && !REQUIRES_RESOURCE_VERSION.has(groupKind(resource));
 }
 
-/** Drops owner references that are written twice, with the warning that the server gives. */
+/** Drops duplicate owner references, with the real server's warning. */
 export function dedupeOwners(object: JsonObject): WriteResult {
   const owners = listAt(object, "metadata", "ownerReferences").filter(isJsonObject);
   if (owners.length < 2) return { object, warnings: [] };
@@ -120,7 +120,7 @@ export function trackWithinLimits(object: JsonObject, track: () => JsonObject): 
   return withTimeLimit(track);
 }
 
-/** Who writes, when and through which endpoint, as `managedFields` records it. */
+/** The manager, time and endpoint of a write, for `managedFields`. */
 export function writerOf({
   call,
   context,

@@ -64,14 +64,17 @@ function reflectKindOf(value: Json): string {
   return typeof value === "boolean" ? "bool" : "string";
 }
 
-/** `found` is such as `string` or `number 1.5`. */
+/**
+ * Go's message for a type mismatch.
+ * @param actualType Such as `string` or `number 1.5`.
+ */
 export function cannotUnmarshal(found: string, goType: string, position: DecodePosition): string {
   const where =
     position.goPath === "" ? "value" : `struct field ${position.struct}.${position.goPath}`;
   return `json: cannot unmarshal ${found} into Go ${where} of type ${goType}`;
 }
 
-/** What Go calls a JSON value. */
+/** Go's name for the type of a JSON value. */
 export function kindOf(value: Json): string {
   if (value === null) return "null";
   if (isJsonList(value)) return "array";

@@ -19,7 +19,7 @@ const INT32_MAX = 2 ** 31 - 1;
 const INT64_MAX = 2 ** 63;
 const ZERO_TIME = "0001-01-01T00:00:00";
 
-/** A Go type with its own `UnmarshalJSON` reports no position. */
+/** The position for errors of a Go type with its own `UnmarshalJSON`, which reports none. */
 const NO_POSITION: DecodePosition = { struct: "", goPath: "", path: "" };
 
 type Decode = (value: Json, schema: Schema, position: DecodePosition) => Scalar;
@@ -82,7 +82,7 @@ function decodeText(value: Json, schema: Schema, position: DecodePosition): Scal
   }
 }
 
-/** Numbers are quantities too. */
+/** Decodes a quantity from a string or a number. */
 function decodeQuantity(value: Json): Scalar {
   const parsed = parseQuantity(typeof value === "object" ? "{}" : String(value));
   if (parsed.kind === "parsed") return read(parsed.text);
@@ -117,7 +117,7 @@ function decodeBytes(value: Json, schema: Schema, position: DecodePosition): Sca
   });
 }
 
-/** Go reads a list of numbers as bytes, too. */
+/** Decodes bytes from a list of numbers, which Go also accepts. */
 function decodeByteList(list: readonly Json[], schema: Schema, position: DecodePosition): Scalar {
   const odd = list.find((each) => typeof each !== "number" || !isByte(each));
   if (odd !== undefined) return decodeError(typeError(odd, { ...schema, ...BYTE }, position));
@@ -161,7 +161,10 @@ export function findBase64Error(text: string): number | undefined {
   return findPaddingError(bytes, { places, stop });
 }
 
-/** `stop` is the first character outside the alphabet, which must start valid padding. */
+/**
+ * The offset of a padding error, or `undefined`. `stop` is the first character outside the
+ * alphabet, which must start valid padding.
+ */
 function findPaddingError(
   bytes: string,
   { places, stop }: { readonly places: readonly number[]; readonly stop: number },

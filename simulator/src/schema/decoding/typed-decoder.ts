@@ -12,7 +12,7 @@ import { type DecodeError, type DecodePosition, fatalError, typeError } from "./
 import type { DecodedObject } from "./decoded-object.ts";
 import { decodeScalar } from "./scalar-decoder.ts";
 
-/** The real server reports no more than this. */
+/** The most unknown fields that the real server reports. */
 const UNKNOWN_FIELDS_MAX = 100;
 
 /** Collects unknown fields and errors during the walk. */

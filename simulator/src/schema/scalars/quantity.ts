@@ -12,7 +12,7 @@ const KEPT_DIGITS_MAX = 18;
 const KEPT_BINARY_DIGITS_MAX = 15;
 
 /**
- * Reads a quantity as the server does and gives the text that it stores.
+ * Parses a quantity, and returns the text that the real server would store.
  * @see https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/quantity/
  */
 export function parseQuantity(written: string): ParsedQuantity {
@@ -25,7 +25,8 @@ export function parseQuantity(written: string): ParsedQuantity {
 }
 
 /**
- * The real server keeps text that looks canonical, even if formatting would change it (`+1`, `5.`).
+ * Whether the text looks canonical. The real server then keeps it, even if formatting would change
+ * it (`+1`, `5.`).
  */
 function isKept({ whole, fraction }: Digits, { notation, exponent }: Suffix): boolean {
   const length = whole.length + fraction.length;
@@ -103,7 +104,7 @@ const BINARY_SUFFIXES = ["", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
 const NANO_EXPONENT = -9;
 const NANOS = 10n ** 9n;
 const BINARY_MAX = 2n ** 63n - 1n;
-/** Takes a quantity such as `500m` or `1Gi` apart. */
+/** Splits a quantity such as `500m` or `1Gi` into sign, digits and suffix. */
 export function readQuantity(written: string): ReadQuantity {
   const text = written.trim();
   const parts = text.length > LENGTH_MAX ? null : PARTS.exec(text);

@@ -49,7 +49,7 @@ export function isOfFormat(text: string, format: string): boolean {
   return CHECKS.get(format)?.(text) ?? true;
 }
 
-/** A lower-case `t` or `z` is allowed here. */
+/** Whether the text is an RFC 3339 time. A lower-case `t` or `z` is allowed. */
 function isDateTime(text: string): boolean {
   return parseTime(text.toUpperCase(), "seconds").kind === "parsed";
 }
@@ -61,7 +61,7 @@ function isCidr(text: string): boolean {
   return version !== 0 && more.length === 0 && /^\d+$/.test(bits) && Number(bits) <= max;
 }
 
-/** The server reads `1.2.3.04` as `1.2.3.4`. */
+/** Strips leading zeros, because the real server reads `1.2.3.04` as `1.2.3.4`. */
 function withoutZeros(text: string): string {
   return text.replaceAll(/(^|\.)0+(?=\d)/g, "$1");
 }

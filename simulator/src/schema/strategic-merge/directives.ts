@@ -42,7 +42,10 @@ export function noMergeKey(item: JsonObject, mergeKey: string): StatusError {
   return patchError(`map: ${goText(item)} does not contain declared merge key: ${mergeKey}`);
 }
 
-/** `expected` is such as `[]interface {}`. */
+/**
+ * The error for a value of the wrong type.
+ * @param expected A Go type, such as `[]interface {}`.
+ */
 export function badType(expected: string, actual: Json): StatusError {
   return patchError(
     `expected a ${expected}, but received a ${actual === null ? "%!s(<nil>)" : goTypeName(actual)}`,

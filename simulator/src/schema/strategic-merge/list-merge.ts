@@ -109,7 +109,7 @@ function mergeObjects(
   return merged;
 }
 
-/** How the items of a merged list are told apart. */
+/** Identifies the items of a merged list. */
 interface ItemIdentity {
   /** `undefined` for scalars, which are their own key. */
   readonly mergeKey: string | undefined;
@@ -346,7 +346,7 @@ function afterAdditions(
   return filled;
 }
 
-/** All items without a key compare as equal. */
+/** An item's merge key as a string. It is empty for all items without a key. */
 function keyTextOf(item: JsonObject, mergeKey: string): string {
   const key = item[mergeKey];
   return key === undefined ? "" : canonicalText(key);

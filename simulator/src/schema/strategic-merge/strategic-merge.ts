@@ -180,7 +180,7 @@ function mergeList(live: readonly Json[], patch: readonly Json[], field: Schema)
   });
 }
 
-/** Ignores `retainKeys`, which applies wherever a patch uses it. */
+/** A field's patch strategy other than `retainKeys`, which applies wherever a patch uses it. */
 function strategyOf({ patchStrategies }: Schema): string | undefined {
   return patchStrategies.find((each) => each !== "retainKeys");
 }

@@ -47,7 +47,10 @@ export function checkValues(object: JsonObject, schema: Schema): readonly FieldE
   return isBlocked ? [...errors, NOT_CHECKED] : errors;
 }
 
-/** Stops at built-in types such as metadata, so the walk cannot cycle. */
+/**
+ * Whether the schema has CEL rules. It stops at built-in types such as metadata, so the walk cannot
+ * cycle.
+ */
 function hasExpressions(schema: Schema): boolean {
   if (schema.go !== undefined) return false;
   if (listAt(schema.rules, "x-kubernetes-validations").some(isJsonObject)) return true;

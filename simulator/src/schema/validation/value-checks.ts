@@ -86,7 +86,10 @@ function checkObject(object: JsonObject, schema: Schema, path: string): Checked 
   ]);
 }
 
-/** Metadata was decoded as a built-in type, so only the CRD's extra constraints on names apply. */
+/**
+ * Validates a declared property. Metadata was decoded as a built-in type, so only the CRD's extra
+ * constraints on names apply to it.
+ */
 function checkProperty(value: Json, field: Schema, path: string): Checked {
   if (field.go === undefined) return checkValue(value, field, path);
   if (!isJsonObject(value)) return NOTHING_CHECKED;
@@ -128,7 +131,8 @@ function tooMany(
 interface Checked {
   readonly errors: readonly FieldError[];
   /**
-   * The number of checks made. If all branches fail, the real server reports the one with the most.
+   * The number of checks that ran. If all branches fail, the real server reports the branch with
+   * the most.
    */
   readonly matches: number;
 }
@@ -205,7 +209,7 @@ function isPassed(branch: Checked): boolean {
   return branch.errors.length === 0;
 }
 
-/** These errors have their path only in the message. */
+/** An error of `anyOf`, `oneOf`, `allOf` or `not`, which has its path only in the message. */
 function schemaError(path: string, text: string): FieldError {
   return invalid("<nil>", "", `"${path}" ${text}`);
 }

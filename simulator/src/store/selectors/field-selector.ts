@@ -15,10 +15,10 @@ interface FieldRequirement {
   readonly value: string;
 }
 
-/** All of them must be met. */
+/** Requirements that must all be met. */
 type FieldSelector = readonly FieldRequirement[];
 
-/** Longest first. */
+/** The operators, longest first so that `==` is not read as `=`. */
 const SIGNS = ["!=", "==", "="];
 
 /**

@@ -11,7 +11,7 @@ interface LabelRequirement {
   readonly values: readonly string[];
 }
 
-/** All of them must be met. */
+/** Requirements that must all be met. */
 type LabelSelector = readonly LabelRequirement[];
 
 const INT64_MAX = 2n ** 63n - 1n;
@@ -49,7 +49,7 @@ function isInt64(text: string): boolean {
   return value <= INT64_MAX && value >= -INT64_MAX - 1n;
 }
 
-/** A label that is not a 64-bit integer does not match. */
+/** Evaluates `>` or `<`. A label that is not a 64-bit integer does not match. */
 function isBeyond(
   value: string,
   { operator, bound }: { operator: ">" | "<"; bound: string },

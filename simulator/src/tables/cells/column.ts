@@ -14,13 +14,13 @@ export interface Column {
   readonly description: string;
   /** 0 is always shown, 1 with `-o wide`. */
   readonly priority: number;
-  /** The cell. `now` in epoch milliseconds, for ages. */
+  /** Computes the cell. `now` is in epoch milliseconds. */
   readonly cell: (object: JsonObject, now: number) => Json;
 }
 
 type Cell = Column["cell"];
 
-/** Descriptions of built-in columns stay empty, because kubectl does not show them. */
+/** A string column. Its description stays empty, because kubectl does not show it. */
 export function column(name: string, cell: Cell, more: Partial<Column> = {}): Column {
   return { name, type: "string", format: "", description: "", priority: 0, cell, ...more };
 }
@@ -49,17 +49,17 @@ export function countCell(...steps: readonly string[]): Cell {
   return (object) => numberAt(object, ...steps) ?? 0;
 }
 
-/** How long ago the time at a path is. */
+/** The age of the timestamp at a path. */
 export function ageCell(...steps: readonly string[]): Cell {
   return (object, now) => ageSince(textAt(object, ...steps), now);
 }
 
-/** Formats a number or string, such as a port. Returns `otherwise` for anything else. */
+/** Formats a number or string, such as a port. Returns `fallback` for anything else. */
 export function scalarText(value: Json | undefined, otherwise: string): string {
   return typeof value === "string" || typeof value === "number" ? String(value) : otherwise;
 }
 
-/** Joins the first `max` strings and counts the rest. Returns `otherwise` if there are none. */
+/** Joins the first `max` strings and counts the rest. Returns `fallback` if there are none. */
 export function someOf(
   texts: readonly string[],
   { max, otherwise }: { max: number; otherwise: string },

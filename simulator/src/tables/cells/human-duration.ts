@@ -51,7 +51,7 @@ export function humanDuration(ms: number): string {
     .join("");
 }
 
-/** How long ago a time of an object is; `<unknown>` when there is none. `now` in epoch milliseconds. */
+/** The age of a timestamp, or `<unknown>` if it is missing. `now` is in epoch milliseconds. */
 export function ageSince(time: string | undefined, now: number): string {
   const ms = time === undefined ? Number.NaN : Date.parse(time);
   return Number.isNaN(ms) ? "<unknown>" : humanDuration(now - ms);

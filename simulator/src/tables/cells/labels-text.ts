@@ -9,13 +9,16 @@ import {
 
 const NONE = "<none>";
 
-/** Labels as `a=b,c=d` in the order of their keys; `otherwise` when there are none. */
+/** Formats labels as `a=b,c=d`, sorted by key. Returns `fallback` if there are none. */
 export function labelsText(labels: Json | undefined, otherwise = NONE): string {
   const texts = equalities(labels).map(({ text }) => text);
   return texts.length === 0 ? otherwise : texts.join(",");
 }
 
-/** A label selector with `matchLabels` and `matchExpressions` as the text of a `labelSelector` parameter; `otherwise` for an empty one. */
+/**
+ * Formats a label selector in the syntax of the `labelSelector` parameter. Returns `fallback` if it
+ * is empty.
+ */
 export function selectorText(selector: Json | undefined, otherwise = NONE): string {
   const expressions = listAt(selector, "matchExpressions").map(expression);
   const all = [...equalities(objectAt(selector, "matchLabels")), ...expressions];
