@@ -6,3 +6,13 @@ export const IS_SOAK = process.env["LOCKSTEP_SOAK"] === "1";
 export function suiteSize<Size>(sizes: { readonly sample: Size; readonly soak: Size }): Size {
   return IS_SOAK ? sizes.soak : sizes.sample;
 }
+
+/** Selects the rows of a slow table: the representative ones, or all under `npm run test:soak`. */
+export function sampleRows<Row>(
+  rows: readonly Row[],
+  isInSample: (row: Row) => boolean,
+): readonly Row[] {
+  const sample = rows.filter((row) => isInSample(row));
+  if (sample.length === 0) throw new Error("no row is in the sample");
+  return suiteSize({ sample, soak: rows });
+}
