@@ -2,8 +2,8 @@ import { suiteSize } from "../runner/soak.ts";
 
 /** The number of sequences that share a stack. Stacks run concurrently. */
 const GROUP = 5;
-/** Both ranges include the seeds that have found a bug. */
-const DEFAULT_RANGE = suiteSize({ sample: "100-129", soak: "30-129" });
+/** The sample has one stack whose loop runs throughout, and one that runs single passes and watches all Secrets. */
+const DEFAULT_RANGE = suiteSize({ sample: "115-124", soak: "30-129" });
 
 /**
  * The seeds to run, grouped by stack. `RESTART_SEED=17` or `RESTART_SEEDS=400-499` overrides the

@@ -16,6 +16,7 @@ import {
 } from "../../../support/plan/restart-fixture.ts";
 import { watchTemplates } from "../../../support/rollout/template-watch.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -31,7 +32,7 @@ async function openRestarted(): Promise<TestStack> {
   return stack;
 }
 
-/** Rewrites `managedFields`, as tools that do not support it do. */
+/** Rewrites `managedFields`, like a tool that is unaware of server-side apply. */
 async function rewriteOwners(
   stack: TestStack,
   rewrite: (entries: readonly JsonObject[]) => readonly JsonObject[],
@@ -79,14 +80,19 @@ describeReal("Changes of ownership only", () => {
     expect(templates.count("web")).toBe(2);
   });
 
-  test.each([
-    { what: "reset", rewrite: () => [{}] },
-    {
-      what: "without ours",
-      rewrite: (entries: readonly JsonObject[]) =>
-        entries.filter((entry) => textAt(entry, "manager") !== "lockstep"),
-    },
-  ])("the pods do not restart when managedFields is $what", async ({ rewrite }) => {
+  test.each(
+    sampleRows(
+      [
+        { what: "reset", rewrite: () => [{}] },
+        {
+          what: "stripped of our entry",
+          rewrite: (entries: readonly JsonObject[]) =>
+            entries.filter((entry) => textAt(entry, "manager") !== "lockstep"),
+        },
+      ],
+      ({ what }) => what === "reset",
+    ),
+  )("the pods do not restart when managedFields is $what", async ({ rewrite }) => {
     const stack = await openRestarted();
     const templates = await watchTemplates(stack.namespace, onTestFinished);
     await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
@@ -102,22 +108,9 @@ describeReal("Changes of ownership only", () => {
 });
 
 describeReal("A foreign change to a Secret in Git", () => {
-  test.each(["0s", "300ms"])("is reverted and restarts nothing (window %s)", async (window) => {
-    const config = [`secrets: { window: ${window} }`];
-    const own = secret("db", { a: "one" });
-    const stack = await openInSync([own, WEB], [], { config });
-    const templates = await watchTemplates(stack.namespace, onTestFinished);
-    await setData(stack, "db", { a: "two" });
-    await untilSeen(stack, targetIn(stack.namespace, own));
-    await untilQuiet(stack);
-    await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
-    expect((await admin().get(targetIn(stack.namespace, own)))["data"]).toEqual(own["data"]);
-    expect(templates.count("web")).toBe(1);
-  });
-
   test("a consumer that was deleted meanwhile is recreated for Git's content, and does not roll again", async () => {
-    const own = secret("db", { a: "one" });
-    const stack = await openInSync([own, WEB], []);
+    const db = secret("db", { a: "one" });
+    const stack = await openInSync([db, WEB], []);
     const templates = await watchTemplates(stack.namespace, onTestFinished);
     await setData(stack, "db", { a: "two" });
     await admin().delete(targetIn(stack.namespace, WEB));

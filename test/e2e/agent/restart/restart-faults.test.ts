@@ -14,7 +14,7 @@ import {
 } from "../../../support/plan/restart-fixture.ts";
 import { type WatchedTemplates, watchTemplates } from "../../../support/rollout/template-watch.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { suiteSize } from "../../../support/runner/soak.ts";
+import { sampleRows, suiteSize } from "../../../support/runner/soak.ts";
 import { hasCaughtUp } from "../../../support/stack/has-caught-up.ts";
 import {
   Killed,
@@ -31,43 +31,47 @@ const CONTENT = "lockstep.dev/content-";
 /** A safety limit, far above the number of requests in one restart. */
 const REQUESTS_MAX = 60;
 
-/**
- * The sample injects each fault at every sixth request. The faults have different offsets, so every
- * request gets one.
- */
+/** The sample injects a fault at every sixth request, from an offset that depends on the fault. */
 const STRIDE = suiteSize({ sample: 6, soak: 1 });
+
+const LIVE_EDIT = "a person changes a Secret";
+const COMMIT = "a commit changes a Secret and its consumers";
 
 interface Fault {
   readonly what: string;
   /** Runs instead of the request. */
-  readonly deed: (stage: Stage, send: () => Promise<unknown>) => Promise<void>;
+  readonly inject: (stage: Stage, send: () => Promise<unknown>) => Promise<void>;
   /** The most pod templates that one change may cause. */
   readonly templatesMax: number;
+  /** The change that the default run combines this fault with. The soak run has all combinations. */
+  readonly sampledWith?: string;
 }
 
 const FAULTS: readonly Fault[] = [
   {
     what: "does not reach the server",
-    deed: async () => refuse("unreachable"),
+    inject: async () => refuse("unreachable"),
     templatesMax: 1,
   },
   {
-    what: "loses its answer",
-    async deed(_stage, send) {
+    what: "loses its response",
+    sampledWith: LIVE_EDIT,
+    async inject(_stage, send) {
       await send();
       refuse("unreachable");
     },
     templatesMax: 1,
   },
-  { what: "meets a conflict", deed: async () => refuse("conflict"), templatesMax: 1 },
+  { what: "meets a conflict", inject: async () => refuse("conflict"), templatesMax: 1 },
   {
-    what: "is not sent, for the agent is killed before it",
-    deed: async ({ requests }) => kill(requests),
+    what: "is not sent, because the agent is killed",
+    inject: async ({ requests }) => kill(requests),
     templatesMax: 1,
   },
   {
-    what: "is the last one, for the agent is killed after it",
-    async deed({ requests }, send) {
+    what: "is the last one before the agent is killed",
+    sampledWith: COMMIT,
+    async inject({ requests }, send) {
       await send();
       kill(requests);
     },
@@ -75,7 +79,7 @@ const FAULTS: readonly Fault[] = [
   },
   {
     what: "comes just after the content changed once more",
-    deed: async (stage) => stage.change(),
+    inject: async (stage) => stage.change(),
     templatesMax: 2,
   },
 ];
@@ -106,7 +110,7 @@ interface Fixture {
   readonly what: string;
   readonly manifests: (value: number) => readonly JsonObject[];
   readonly change: (stack: TestStack, value: number) => Promise<void>;
-  readonly made: readonly JsonObject[];
+  readonly outsideGit: readonly JsonObject[];
 }
 
 function web(name: string, tag: number): JsonObject {
@@ -119,34 +123,34 @@ function web(name: string, tag: number): JsonObject {
   });
 }
 
-const SCENES: readonly Fixture[] = [
+const FIXTURES: readonly Fixture[] = [
   {
-    what: "a person changes a Secret",
+    what: LIVE_EDIT,
     manifests: () => [web("web", 0), web("api", 0)],
-    made: [secret("db", { a: "0" })],
+    outsideGit: [secret("db", { a: "0" })],
     change: async (stack, value) => setData(stack, "db", { a: `${value}` }),
   },
   {
-    what: "a commit changes a Secret and its consumers",
+    what: COMMIT,
     manifests: (value) => [secret("db", { a: `${value}` }), web("web", value), web("api", value)],
-    made: [],
+    outsideGit: [],
     async change(stack, value) {
-      const { manifests } = SCENES[1] ?? { manifests: () => [] };
+      const { manifests } = FIXTURES[1] ?? { manifests: () => [] };
       await stack.commit(manifestFiles(...manifests(value)));
     },
   },
 ];
 
-const CASES = SCENES.flatMap((fixture) =>
-  FAULTS.map((fault) => [fixture.what, fault.what, { scene: fixture, fault }] as const),
+const CASES = FIXTURES.flatMap((fixture) =>
+  FAULTS.map((fault) => [fixture.what, fault.what, { fixture, fault }] as const),
 );
 
 describeReal("a fault at each request of a restart", () => {
   describe.concurrent("run concurrently", () => {
-    test.for(CASES)(
+    test.for(sampleRows(CASES, ([, , { fixture, fault }]) => fixture.what === fault.sampledWith))(
       "%s, and a request %s: the pods restart once, with the latest content",
       { timeout: 240_000 },
-      async ([, , { scene: fixture, fault }], { onTestFinished }) => {
+      async ([, , { fixture, fault }], { onTestFinished }) => {
         const stage = await openStage(fixture, onTestFinished);
         const faults: string[] = [];
         for (let at = FAULTS.indexOf(fault) % STRIDE; at < REQUESTS_MAX; at += STRIDE) {
@@ -165,7 +169,7 @@ async function openStage(fixture: Fixture, whenDone: WhenDone): Promise<Stage> {
   const clock = movableClock();
   const requests = numberRequests();
   const options = { config: CONFIG, clock, wrapCluster: requests.wrap, whenDone };
-  const stack = await openInSync(fixture.manifests(0), fixture.made, options);
+  const stack = await openInSync(fixture.manifests(0), fixture.outsideGit, options);
   const templates = await watchTemplates(stack.namespace, whenDone);
   const stage: Stage = {
     whenDone,
@@ -185,13 +189,13 @@ async function openStage(fixture: Fixture, whenDone: WhenDone): Promise<Stage> {
 
 async function runWithFault(
   stage: Stage,
-  { deed, templatesMax }: Fault,
+  { inject, templatesMax }: Fault,
   at: number,
 ): Promise<{ readonly hasCome: boolean; readonly faults: readonly string[] }> {
   const before = await countTemplates(stage);
   await stage.change();
   const { requests } = stage;
-  requests.arm(at, async (send) => deed(stage, send));
+  requests.arm(at, async (send) => inject(stage, send));
   await untilQuiet(stage);
   const after = await countTemplates(stage);
   const wanted = await wantedDigest(stage.stack);
@@ -199,7 +203,7 @@ async function runWithFault(
     ["web", "api"].map(async (name) => {
       const count = (after.get(name) ?? 0) - (before.get(name) ?? 0);
       const isRight = count >= 1 && count <= templatesMax;
-      const digest = await givenDigest(stage.stack, name);
+      const digest = await templateDigest(stage.stack, name);
       return [
         ...(isRight ? [] : [`request ${at}: ${name} got ${count} pod templates`]),
         ...(digest === wanted ? [] : [`request ${at}: ${name} has ${digest}, not ${wanted}`]),
@@ -253,13 +257,13 @@ async function countTemplates({ stack, templates }: Stage): Promise<ReadonlyMap<
 
 async function wantedDigest({ namespace, agentNamespace }: TestStack): Promise<string> {
   const db: Target = { apiVersion: "v1", kind: "Secret", namespace, name: "db" };
-  const ring = { ...db, namespace: agentNamespace, name: "lockstep-digest-keys" };
-  return contentDigest(ring, await admin().get(db));
+  const keysSecret = { ...db, namespace: agentNamespace, name: "lockstep-digest-keys" };
+  return contentDigest(keysSecret, await admin().get(db));
 }
 
-async function givenDigest(stack: TestStack, name: string): Promise<string> {
+async function templateDigest(stack: TestStack, name: string): Promise<string> {
   const live = await admin().get(targetIn(stack.namespace, web(name, 0)));
   const annotations = objectAt(live, "spec", "template", "metadata", "annotations") ?? {};
-  const given = Object.entries(annotations).filter(([key]) => key.startsWith(CONTENT));
-  return given.map(([, value]) => (typeof value === "string" ? value : "")).join(" ");
+  const digests = Object.entries(annotations).filter(([key]) => key.startsWith(CONTENT));
+  return digests.map(([, value]) => (typeof value === "string" ? value : "")).join(" ");
 }

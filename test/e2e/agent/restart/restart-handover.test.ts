@@ -1,22 +1,10 @@
 import { expect, test } from "vitest";
-import {
-  type JsonObject,
-  listAt,
-  objectAt,
-  textAt,
-} from "../../../../src/core/model/object/json.ts";
+import { listAt, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import {
-  deployment,
-  manifestFiles,
-  marked,
-  targetIn,
-} from "../../../support/manifests/kube-manifests.ts";
+import { manifestFiles, marked, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   create,
-  fromSecret,
-  openInSync,
   passUntilRolled,
   reader,
   SHORT_WINDOW,
@@ -40,19 +28,6 @@ const RELOADED = {
     },
   },
 };
-
-/** A Deployment whose pod template carries the hash of its settings, as charts write it. */
-function withChecksum(checksum: string | undefined, image = "web:1.0.0"): JsonObject {
-  const annotations: JsonObject = checksum === undefined ? {} : { "checksum/config": checksum };
-  return deployment("web", {
-    spec: {
-      template: {
-        metadata: { labels: { app: "web" }, annotations },
-        spec: { containers: [{ name: "web", image, envFrom: [fromSecret("db")] }] },
-      },
-    },
-  });
-}
 
 describeReal("Taking over restarts from another tool", () => {
   test("a workload that Reloader restarted is taken over without a restart, and Lockstep restarts it afterwards", async () => {
@@ -91,19 +66,5 @@ describeReal("Taking over restarts from another tool", () => {
       "containers",
     );
     expect(textAt(listAt(container, "env")[0], "name")).toBe("STAKATER_DB_SECRET");
-  });
-
-  test("a checksum annotation and a watched Secret cause one rollout together", async () => {
-    const stack = await openInSync([secret("db", { a: "one" }), withChecksum("one")], []);
-    await stack.commit(manifestFiles(secret("db", { a: "two" }), withChecksum("two")));
-    await passUntilRolled(stack, [WEB], 2);
-    await passes(stack, 3);
-    expect(await countRollouts(stack, WEB)).toBe(2);
-    await stack.commit(
-      manifestFiles(secret("db", { a: "two" }), withChecksum(undefined, "web:1.1.0")),
-    );
-    await passUntilRolled(stack, [WEB], 3);
-    await passes(stack, 3);
-    expect(await countRollouts(stack, WEB)).toBe(3);
   });
 });

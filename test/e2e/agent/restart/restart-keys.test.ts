@@ -12,6 +12,7 @@ import {
   secret,
   setData,
 } from "../../../support/plan/restart-fixture.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -20,10 +21,10 @@ const WEB = reader("web", "db");
 
 /** A barrier for two callers, which works `meetings` times. */
 function barrier(meetings: number): () => Promise<void> {
-  let left = meetings;
+  let remainingCount = meetings;
   let other: (() => void) | undefined;
   return async () => {
-    if (left === 0) return undefined;
+    if (remainingCount === 0) return undefined;
     const first = other;
     if (first === undefined) {
       return new Promise((resolve) => {
@@ -31,7 +32,7 @@ function barrier(meetings: number): () => Promise<void> {
       });
     }
     other = undefined;
-    left -= 1;
+    remainingCount -= 1;
     return first();
   };
 }
@@ -64,26 +65,31 @@ async function annotationsOf({ namespace }: TestStack): Promise<JsonObject> {
 }
 
 describeReal("the digest keys that two agents share", () => {
-  test.each([
-    // Both fail on the missing namespace, create it, and retry.
-    { what: "and their namespace", meetings: 2, isThere: false },
-    { what: "in a namespace that is there", meetings: 1, isThere: true },
-  ])(
+  test.each(
+    sampleRows(
+      [
+        // Both fail on the missing namespace, create it, and retry.
+        { what: "and their namespace", meetings: 2, hasNamespace: false },
+        { what: "in an existing namespace", meetings: 1, hasNamespace: true },
+      ],
+      ({ hasNamespace }) => !hasNamespace,
+    ),
+  )(
     "two agents that create the keys $what both use the same set",
-    async ({ meetings, isThere }) => {
-      const made = await freshNamespace("agent");
-      const agentNamespace = isThere ? made : `${made}-new`;
+    async ({ meetings, hasNamespace }) => {
+      const namespace = await freshNamespace("agent");
+      const agentNamespace = hasNamespace ? namespace : `${namespace}-new`;
       const both = await openBoth(agentNamespace, barrier(meetings));
 
       await Promise.all(both.map(async (stack) => stack.pass()));
 
-      const ring: Target = {
+      const keysSecret: Target = {
         apiVersion: "v1",
         kind: "Secret",
         namespace: agentNamespace,
         name: "lockstep-digest-keys",
       };
-      const keys = objectAt(await admin().get(ring), "data") ?? {};
+      const keys = objectAt(await admin().get(keysSecret), "data") ?? {};
       expect(Object.keys(keys)).toEqual(["k1"]);
       const [first, second] = await Promise.all(both.map(annotationsOf));
       expect(Object.keys(first ?? {})).toHaveLength(1);
@@ -96,7 +102,7 @@ describeReal("the digest keys that two agents share", () => {
         await setData(stack, "db", { a: "two" });
         await passUntilRolled(stack, [WEB], 2);
       }
-      expect(objectAt(await admin().get(ring), "data")).toEqual(keys);
+      expect(objectAt(await admin().get(keysSecret), "data")).toEqual(keys);
     },
   );
 });

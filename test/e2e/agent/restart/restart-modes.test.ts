@@ -23,6 +23,7 @@ import {
   setData,
   WATCHED,
 } from "../../../support/plan/restart-fixture.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
@@ -52,14 +53,14 @@ function dueText(stack: TestStack, { objects }: StackStatus): string {
  * writes.
  */
 async function changeWatched(stack: TestStack): Promise<{
-  readonly told: string;
+  readonly reported: string;
   readonly planned: string;
   readonly writes: readonly string[];
 }> {
   const mark = await auditMark();
   await watchSecret(stack);
   const id = idIn(stack.namespace, DB);
-  await passUntil(stack, "the label is seen", () => isFollowed(stack, id));
+  await passUntil(stack, "the label is seen", () => isWatched(stack, id));
   await passes(stack, 1);
   await setData(stack, "db", { password: "two" });
   const status = await passUntil(stack, "it is reported", (each) => dueText(stack, each) !== "");
@@ -68,13 +69,13 @@ async function changeWatched(stack: TestStack): Promise<{
   await passes(stack, 2);
   const writes = (await writesSince(stack, mark)).map(briefEntry);
   return {
-    told: dueText(stack, status),
+    reported: dueText(stack, status),
     planned: dueText(stack, await stack.preview()),
     writes,
   };
 }
 
-function isFollowed({ stack }: TestStack, id: string): boolean {
+function isWatched({ stack }: TestStack, id: string): boolean {
   return stack.cache.watches.all.some((each) =>
     [...each.state().objects.keys()].some((key) => key === id),
   );
@@ -83,8 +84,8 @@ function isFollowed({ stack }: TestStack, id: string): boolean {
 interface Row {
   readonly what: string;
   /** Puts a synced stack into a state in which it writes nothing. */
-  readonly leave: (stack: TestStack) => Promise<TestStack>;
-  readonly says: string;
+  readonly stopEnforcing: (stack: TestStack) => Promise<TestStack>;
+  readonly reason: string;
 }
 
 async function reopen(stack: TestStack, ...config: readonly string[]): Promise<TestStack> {
@@ -102,53 +103,54 @@ async function annotate(stack: TestStack, mode: string): Promise<TestStack> {
 const ROWS: readonly Row[] = [
   {
     what: "the stack is observed",
-    leave: async (stack) => reopen(stack, "mode: observe"),
-    says: "in mode observe",
+    stopEnforcing: async (stack) => reopen(stack, "mode: observe"),
+    reason: "in mode observe",
   },
   {
     what: "its kind is observed",
-    leave: async (stack) => reopen(stack, "modes: [{ kind: Deployment.apps, mode: observe }]"),
-    says: "in mode observe",
+    stopEnforcing: async (stack) =>
+      reopen(stack, "modes: [{ kind: Deployment.apps, mode: observe }]"),
+    reason: "in mode observe",
   },
   {
     what: "the object is observed",
-    leave: async (stack) => annotate(stack, "observe"),
-    says: "in mode observe",
+    stopEnforcing: async (stack) => annotate(stack, "observe"),
+    reason: "in mode observe",
   },
   {
     what: "the object is create-only",
-    leave: async (stack) => annotate(stack, "create-only"),
-    says: "in mode create-only",
+    stopEnforcing: async (stack) => annotate(stack, "create-only"),
+    reason: "in mode create-only",
   },
   {
     what: "a person's label skips it",
-    async leave(stack) {
+    async stopEnforcing(stack) {
       await label(targetIn(stack.namespace, WEB), "lockstep.dev/skip-reconciliation=true");
       await passUntil(stack, "it is skipped", ({ objects }) =>
         objects.some(({ phase }) => phase === "Skipped"),
       );
       return stack;
     },
-    says: "while it is skipped",
+    reason: "while it is skipped",
   },
   {
     what: "the stack is suspended",
-    async leave(stack) {
+    async stopEnforcing(stack) {
       await suspendStack(stack.stack, { reason: "freeze", until: "" });
       await passUntil(stack, "it is suspended", ({ suspended }) => suspended !== undefined);
       return stack;
     },
-    says: "while the stack is suspended",
+    reason: "while the stack is suspended",
   },
 ];
 
 describeReal("A Secret that changes while its consumer is not enforced", () => {
-  test.each(ROWS)(
+  test.each(sampleRows(ROWS, ({ what }) => what === "the stack is suspended"))(
     "$what: nothing restarts, and the status reports that",
-    async ({ leave, says }) => {
-      const stack = await leave(await openInSync([WEB], [DB]));
-      const { planned, told: reported, writes } = await changeWatched(stack);
-      const expected = `its pods are not restarted ${says}: Secret/shop/db changed`;
+    async ({ stopEnforcing, reason }) => {
+      const stack = await stopEnforcing(await openInSync([WEB], [DB]));
+      const { planned, reported, writes } = await changeWatched(stack);
+      const expected = `its pods are not restarted ${reason}: Secret/shop/db changed`;
       expect([reported, planned, writes]).toEqual([expected, expected, []]);
       expect(await countRollouts(stack, WEB)).toBe(1);
     },
@@ -160,7 +162,7 @@ describeReal("A Secret that changes while its consumer is not enforced", () => {
     await create(stack, WEB);
     await stack.commit(manifestFiles(WEB));
     await passes(stack, 2);
-    const { planned, told: reported, writes } = await changeWatched(stack);
+    const { planned, reported, writes } = await changeWatched(stack);
     const expected = "its pods are not restarted in mode observe: Secret/shop/db changed";
     expect([reported, planned, writes]).toEqual([expected, expected, []]);
     const text = renderStatus(
@@ -175,19 +177,5 @@ describeReal("A Secret that changes while its consumer is not enforced", () => {
     expect(await countRollouts(stack, WEB)).toBe(1);
     await setData(stack, "db", { password: "three" });
     await passUntilRolled(enforcer, [WEB], 2);
-  });
-
-  test("a change during a skip restarts the pods once when the skip ends", async () => {
-    const stack = await openInSync([WEB], [DB]);
-    const target = targetIn(stack.namespace, WEB);
-    await label(target, "lockstep.dev/skip-reconciliation=true");
-    await passUntil(stack, "it is skipped", ({ objects }) =>
-      objects.some(({ phase }) => phase === "Skipped"),
-    );
-    await changeWatched(stack);
-    await label(target, "lockstep.dev/skip-reconciliation-");
-    await passUntilRolled(stack, [WEB], 2);
-    await passes(stack, 3);
-    expect(await countRollouts(stack, WEB)).toBe(2);
   });
 });

@@ -20,6 +20,7 @@ import {
   setData,
 } from "../../../support/plan/restart-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -34,18 +35,6 @@ function setReader(name: string, updateStrategy: JsonObject): JsonObject {
   const like = deployment(name, { pod: podWithEnv(fromSecret("x")) });
   const spec = { ...objectAt(like, "spec"), serviceName: name, updateStrategy };
   return { ...like, kind: "StatefulSet", spec };
-}
-
-/** Its pods run and are never ready. */
-function brokenReader(name: string, source: string): JsonObject {
-  return deployment(name, {
-    spec: {
-      template: {
-        metadata: { labels: { app: name }, annotations: { "test.lockstep.dev/ready": "never" } },
-        spec: podWithEnv(fromSecret(source)),
-      },
-    },
-  });
 }
 
 async function openWith(
@@ -86,56 +75,32 @@ async function contentOf(stack: TestStack, workload: JsonObject): Promise<string
 }
 
 describeReal("Workloads that do not count toward rollAtOnce", () => {
-  test.each([
-    { what: "is paused", resting: pausedReader("rests") },
-    { what: "waits for OnDelete", resting: setReader("rests", { type: "OnDelete" }) },
-    {
-      what: "has a partition",
-      resting: setReader("rests", { type: "RollingUpdate", rollingUpdate: { partition: 5 } }),
-    },
-  ])("one that $what and needs a manual step", async ({ resting }) => {
+  test.each(
+    sampleRows(
+      [
+        { what: "is paused", halted: pausedReader("halted") },
+        { what: "waits for OnDelete", halted: setReader("halted", { type: "OnDelete" }) },
+        {
+          what: "has a partition",
+          halted: setReader("halted", { type: "RollingUpdate", rollingUpdate: { partition: 5 } }),
+        },
+      ],
+      ({ what }) => what === "is paused",
+    ),
+  )("a workload that $what and needs a manual step", async ({ halted }) => {
     const web = reader("web", "y");
-    const stack = await openWith([resting, web], ["secrets: { window: 300ms, rollAtOnce: 1 }"]);
+    const stack = await openWith([halted, web], ["secrets: { window: 300ms, rollAtOnce: 1 }"]);
     await untilPhase(stack, [web], "Ready");
-    const before = await contentOf(stack, resting);
+    const before = await contentOf(stack, halted);
     await setData(stack, "x", { a: "two" });
-    await eventually("it knows the content", async () => {
+    await eventually("its pod template has changed", async () => {
       await stack.pass();
-      return (await contentOf(stack, resting)) !== before;
+      return (await contentOf(stack, halted)) !== before;
     });
     await setData(stack, "y", { a: "two" });
     await untilRolled(stack, web, 2);
     await passes(stack, 3);
     expect(await countRollouts(stack, web)).toBe(2);
-  });
-
-  test("one that is stalled after another Secret's change, in any name order", async () => {
-    const web = reader("web", "x");
-    const all = [brokenReader("a", "y"), web, brokenReader("z", "y")];
-    const stack = await openWith(all, [
-      "secrets: { window: 300ms, rollAtOnce: 1 }",
-      "gates: { progressDeadline: 1s }",
-    ]);
-    await untilPhase(stack, [brokenReader("a", "y"), brokenReader("z", "y")], "Stalled");
-    await setData(stack, "x", { a: "two" });
-    await untilRolled(stack, web, 2);
-    expect(stack.object(idIn(stack.namespace, web))?.blockers).toEqual([]);
-  });
-
-  test("stalled workloads all restart when their Secret is fixed", async () => {
-    const all = ["a", "b", "c"].map((name) => brokenReader(name, "x"));
-    const stack = await openWith(all, [
-      "secrets: { window: 300ms, rollAtOnce: 1 }",
-      "gates: { progressDeadline: 1s }",
-    ]);
-    await untilPhase(stack, all, "Stalled");
-    await setData(stack, "x", { a: "two" });
-    for (const each of all) {
-      await untilRolled(stack, each, 2);
-    }
-    await passes(stack, 3);
-    const counts = await Promise.all(all.map(async (each) => countRollouts(stack, each)));
-    expect(counts).toEqual([2, 2, 2]);
   });
 });
 

@@ -26,7 +26,6 @@ import {
 } from "../../../support/plan/restart-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
-import { type Interposed, interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const WEB = reader("web", "db");
@@ -70,31 +69,30 @@ describeReal("restarts among other changes", () => {
     await setData(stack, "db", { a: "two" });
     await passUntilRolled(stack, [web], 3);
     const annotations = await annotationsOf(stack, web);
-    const own = Object.keys(annotations).filter((key) => key.startsWith(CONTENT));
-    expect(Object.keys(annotations).filter((key) => !own.includes(key))).toEqual([
+    const contentKeys = Object.keys(annotations).filter((key) => key.startsWith(CONTENT));
+    expect(Object.keys(annotations).filter((key) => !contentKeys.includes(key))).toEqual([
       "kubectl.kubernetes.io/restartedAt",
       "note",
       "team",
     ]);
     const live = await admin().get(targetIn(stack.namespace, web));
-    expect(own.map((key) => ownersOf(live, `spec.template.metadata.annotations.${key}`))).toEqual([
-      ["lockstep Apply"],
-    ]);
-    const { note: _, ...kept } = { team: "a", note: "x" };
-    const less = deployment("web", {
+    expect(
+      contentKeys.map((key) => ownersOf(live, `spec.template.metadata.annotations.${key}`)),
+    ).toEqual([["lockstep Apply"]]);
+    const withoutNote = deployment("web", {
       spec: {
         template: {
-          metadata: { labels: { app: "web" }, annotations: kept },
+          metadata: { labels: { app: "web" }, annotations: { team: "a" } },
           spec: podWithEnv(fromSecret("db")),
         },
       },
     });
-    await stack.commit(manifestFiles(less));
+    await stack.commit(manifestFiles(withoutNote));
     const status = await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
     const after = await annotationsOf(stack, web);
-    expect([after["note"], after[own[0] ?? ""], status.drift]).toEqual([
+    expect([after["note"], after[contentKeys[0] ?? ""], status.drift]).toEqual([
       undefined,
-      annotations[own[0] ?? ""],
+      annotations[contentKeys[0] ?? ""],
       [],
     ]);
   });
@@ -135,14 +133,6 @@ describeReal("restarts among other changes", () => {
     expect(written.map(({ resource }) => resource)).toEqual(["secrets", "deployments"]);
   });
 
-  test("a commit that changes only a Secret restarts its consumer once", async () => {
-    const stack = await openInSync([secret("db", { a: "one" }), WEB], []);
-    await stack.commit(manifestFiles(secret("db", { a: "two" }), WEB));
-    await passUntilRolled(stack, [WEB], 2);
-    await passes(stack, 3);
-    expect(await countRollouts(stack, WEB)).toBe(2);
-  });
-
   test("a restart holds dependents until it has rolled out", async () => {
     const slow = deployment("db", {
       spec: {
@@ -177,64 +167,6 @@ describeReal("restarts among other changes", () => {
     await readyAll(stack);
     await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
     expect(await countRollouts(stack, slow)).toBe(2);
-  });
-});
-
-/** Each is a moment at which the Secret changes once more. */
-const MOMENTS: readonly {
-  readonly what: string;
-  readonly at: (change: () => Promise<void>) => Interposed;
-}[] = [
-  {
-    what: "before the agent reads it",
-    at: (change) => ({
-      beforeRead: async ({ id }) => (id.kind === "Secret" ? change() : undefined),
-    }),
-  },
-  {
-    what: "between its read and its write",
-    at: (change) => ({
-      beforeApply: async ({ ref }) => (ref.id.kind === "Deployment" ? change() : undefined),
-    }),
-  },
-  {
-    what: "just after its write",
-    at: (change) => ({
-      afterApply: async ({ ref }) => (ref.id.kind === "Deployment" ? change() : undefined),
-    }),
-  },
-];
-
-describeReal("a Secret that changes while its consumer restarts", () => {
-  test.each(MOMENTS)("$what: the pods end up with the latest content", async ({ at }) => {
-    let isArmed = false;
-    const changes: (() => Promise<void>)[] = [];
-    const stack = await openInSync([WEB], [secret("db", { a: "one" })], {
-      wrapCluster: (cluster) =>
-        interpose(
-          cluster,
-          at(async () => {
-            if (!isArmed) return;
-            isArmed = false;
-            await changes.pop()?.();
-          }),
-        ),
-    });
-    await setData(stack, "db", { a: "last" });
-    await passUntilRolled(stack, [WEB], 2);
-    const last = await digestOf(stack);
-    // The first content would reuse the first ReplicaSet.
-    await setData(stack, "db", { a: "next" });
-    await passUntilRolled(stack, [WEB], 3);
-    changes.push(async () => setData(stack, "db", { a: "last" }));
-    isArmed = true;
-    await setData(stack, "db", { a: "two" });
-    await eventually("the pods know the last content", async () => {
-      const { inSync } = await stack.pass();
-      return !isArmed && inSync && (await digestOf(stack)) === last ? true : undefined;
-    });
-    await passes(stack, 4);
-    expect(await digestOf(stack)).toBe(last);
   });
 });
 

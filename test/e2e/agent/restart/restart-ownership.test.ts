@@ -15,6 +15,7 @@ import {
   setData,
   WATCHED,
 } from "../../../support/plan/restart-fixture.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passes } from "../../../support/stack/follow-stack.ts";
 import { strayWrites } from "../../../support/stack/stray-writes.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -50,23 +51,23 @@ async function createOwned(stack: TestStack): Promise<void> {
 }
 
 async function addKey({ agentNamespace: namespace }: TestStack, name: string): Promise<void> {
-  const ring = { apiVersion: "v1", kind: "Secret", namespace, name: "lockstep-digest-keys" };
+  const keysSecret = { apiVersion: "v1", kind: "Secret", namespace, name: "lockstep-digest-keys" };
   const data = { [name]: randomBytes(32).toString("base64") };
-  await admin().patch(ring, { merge: { data } }, { as: "person" });
+  await admin().patch(keysSecret, { merge: { data } }, { as: "person" });
 }
 
 describeReal("Secrets and ConfigMaps that are not in Git", () => {
-  test.each(["labelled", "all"])(
+  test.each(sampleRows(["labelled", "all"], (watch) => watch === "labelled"))(
     "restarts leave them completely unchanged (watch: %s)",
     async (watch) => {
       const mark = await auditMark();
       const config = [`secrets: { window: 300ms, watch: ${watch} }`];
       const stack = await openTestStack({ config });
       await createOwned(stack);
-      const made = await readSources(stack);
+      const created = await readSources(stack);
       await stack.commit(manifestFiles(WEB, secret("own", { b: "one" })));
       await passUntilRolled(stack, [WEB], 1);
-      expect(await readSources(stack)).toEqual(made);
+      expect(await readSources(stack)).toEqual(created);
       await setData(stack, "db", { a: "two" });
       const changed = await readSources(stack);
       await passUntilRolled(stack, [WEB], 2);

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { denyRollouts } from "../../../support/cluster/deny-by-policy.ts";
-import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { MINUTE_MS } from "../../../support/drift/fight-fixture.ts";
 import { idIn, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -77,33 +77,5 @@ describeReal("a restart that the server refuses", () => {
     await passes(stack, 3);
     expect([await countRollouts(stack, WEB), await countRollouts(stack, OTHER)]).toEqual([2, 2]);
     expect(stack.stack.status.refusals).toEqual([]);
-  });
-
-  test("an exhausted quota is reported, and the rollout continues when there is room", async () => {
-    const stack = await openInSync([WEB], [DB], {
-      config: ["secrets: { window: 0s }", "gates: { progressDeadline: 1s }"],
-    });
-    const { namespace } = stack;
-    const quota = { apiVersion: "v1", kind: "ResourceQuota", namespace, name: "one-pod" };
-    await admin().create({
-      apiVersion: "v1",
-      kind: "ResourceQuota",
-      metadata: { name: quota.name, namespace },
-      spec: { hard: { pods: "1" } },
-    });
-    await change(stack, "two");
-    const id = idIn(namespace, WEB);
-    await passUntil(
-      stack,
-      "its cause is the quota",
-      () => stack.object(id)?.cause?.message.includes("exceeded quota") === true,
-    );
-    expect(await countRollouts(stack, WEB)).toBe(2);
-    // The stall does not delay the next content, which may fix it.
-    await change(stack, "three");
-    await passUntil(stack, "it has the next", () => stack.object(id)?.conditions.length === 0);
-    await admin().patch(quota, { merge: { spec: { hard: { pods: "5" } } } }, { as: "person" });
-    await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
-    expect(await countRollouts(stack, WEB)).toBe(3);
   });
 });

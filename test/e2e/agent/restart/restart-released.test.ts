@@ -20,6 +20,7 @@ import {
   secret,
   setData,
 } from "../../../support/plan/restart-fixture.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import type { TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -60,10 +61,15 @@ async function openReleased(): Promise<TestStack> {
 }
 
 describeReal("lockstep release of a workload that was restarted", () => {
-  test.each([
-    { what: "the same content", content: "two" },
-    { what: "another content by then", content: "three" },
-  ])(
+  test.each(
+    sampleRows(
+      [
+        { what: "the same content", content: "two" },
+        { what: "changed content", content: "three" },
+      ],
+      ({ content }) => content === "three",
+    ),
+  )(
     "releasing it and managing it again with $what rolls nothing, and the next change does",
     async ({ content }) => {
       const stack = await openReleased();
