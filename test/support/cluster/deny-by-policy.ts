@@ -28,14 +28,19 @@ export async function denyForbiddenSettings(namespace: string): Promise<void> {
 
 /** Rejects downgrades of Elasticsearch in the namespace of `es`, which must exist. */
 export async function denyDowngrades(es: Target): Promise<void> {
-  const expression = "object.spec.version >= oldObject.spec.version";
-  await denyMoves(es, { expression, refused: "0.0.1" });
-}
-
-/** Rejects upgrades of Elasticsearch in the namespace of `es`, which must exist. */
-export async function denyUpgrades(es: Target): Promise<void> {
-  const expression = "object.spec.version <= oldObject.spec.version";
-  await denyMoves(es, { expression, refused: "99.0.0" });
+  await denyByPolicy(es.namespace ?? "", {
+    rule: {
+      apiGroups: ["elasticsearch.k8s.elastic.co"],
+      apiVersions: ["v1"],
+      operations: ["UPDATE"],
+      resources: ["elasticsearches"],
+    },
+    expression: "object.spec.version >= oldObject.spec.version",
+    trial: async () => {
+      const merge = { spec: { version: "0.0.1" } };
+      await admin().patch(es, { merge }, { as: "trial", isDryRun: true });
+    },
+  });
 }
 
 /** Rejects new Jobs with the image `run:denied`. `job` must be such a Job. */
@@ -99,25 +104,6 @@ function bindingIn(namespace: string): Target {
 
 function withMetadata(object: JsonObject, more: JsonObject): JsonObject {
   return { ...object, metadata: { ...objectAt(object, "metadata"), ...more } };
-}
-
-async function denyMoves(
-  es: Target,
-  { expression, refused }: { readonly expression: string; readonly refused: string },
-): Promise<void> {
-  await denyByPolicy(es.namespace ?? "", {
-    rule: {
-      apiGroups: ["elasticsearch.k8s.elastic.co"],
-      apiVersions: ["v1"],
-      operations: ["UPDATE"],
-      resources: ["elasticsearches"],
-    },
-    expression,
-    trial: async () => {
-      const merge = { spec: { version: refused } };
-      await admin().patch(es, { merge }, { as: "trial", isDryRun: true });
-    },
-  });
 }
 
 interface Policy {

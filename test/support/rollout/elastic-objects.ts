@@ -17,7 +17,7 @@ const API_VERSIONS = {
   AutoOpsAgentPolicy: "autoops.k8s.elastic.co/v1alpha1",
 } as const;
 
-export type ElasticKind = keyof typeof API_VERSIONS;
+type ElasticKind = keyof typeof API_VERSIONS;
 
 /** Where an object of an Elastic kind is, for a test's own requests. */
 export function elasticTarget(kind: ElasticKind, namespace: string, name: string): Target {

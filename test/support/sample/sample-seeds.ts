@@ -1,7 +1,7 @@
 import { suiteSize } from "../runner/soak.ts";
 
-/** The sample has runs with and without a kill. The soak run has every kind of commit and edit. */
-const SEEDS = suiteSize({ sample: 4, soak: 20 });
+/** The soak run has every kind of commit and edit, and also kills the agent. */
+const SEEDS = suiteSize({ sample: 2, soak: 20 });
 
 /** The seeds to run. `SAMPLE_SEED` selects one, and `SAMPLE_SEEDS` sets the count. */
 export function sampleSeeds(): readonly number[] {

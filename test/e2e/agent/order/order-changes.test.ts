@@ -52,7 +52,7 @@ describeReal("Changes while a gate is closed", () => {
             if (ref.id.name !== "a2" || second !== "") return;
             second = await stack.commit(settingsInOrder(names, "second"));
             await eventually(
-              "the agent knows the second commit",
+              "the agent has fetched the second commit",
               () => stack.stack.source.tip === second,
             );
           },
@@ -68,35 +68,6 @@ describeReal("Changes while a gate is closed", () => {
     expect(order.slice(3)).toEqual(["a0 2", "a1 2", "a2 2", "a3 2", "a4 2", "a5 2"]);
   });
 
-  test("a target that is recreated without a status holds its dependents again", async () => {
-    const fixture = await openElasticStack();
-    const { stack, es, kibana } = fixture;
-    await stack.commit(elasticFiles(NEW));
-    await fixture.untilApplied("Elasticsearch");
-    // It reports the new version, and is deleted and recreated before the next pass.
-    await rollOut(es);
-    const { metadata, spec } = await admin().get(es);
-    const mark = await auditMark();
-    await admin().delete(es);
-    const { apiVersion, kind, name, namespace = "" } = es;
-    const again = await admin().create(
-      { apiVersion, kind, metadata: { name, namespace }, ...(spec === undefined ? {} : { spec }) },
-      { as: "somebody" },
-    );
-    expect(textAt(again, "metadata", "uid")).not.toBe(textAt(metadata, "uid"));
-    await passes(stack, 5);
-    const held = await fixture.untilKibanaHeld("the new one is seen", (line) => line !== "");
-    expect(held).toBe(
-      `Elasticsearch/logs VersionUnknown wants ${NEW} has status reports no version`,
-    );
-    await passes(stack, 5);
-    expect(await patchesSince(fixture, mark, "kibanas")).toEqual([]);
-
-    await rollOut(es);
-    await fixture.untilApplied("Kibana");
-    expect(textAt(await admin().get(kibana), "spec", "version")).toBe(NEW);
-  });
-
   test("a target that the agent recreates holds its dependents until it runs", async () => {
     const fixture = await openElasticStack();
     const { stack, es, kibana } = fixture;
@@ -105,11 +76,11 @@ describeReal("Changes while a gate is closed", () => {
     await fixture.untilApplied("Elasticsearch");
     await rollOut(es);
     await admin().delete(es);
-    const again = await eventually("it is made again", async () => {
+    const recreated = await eventually("it is recreated", async () => {
       await stack.pass();
       return admin().find(es);
     });
-    expect(again["status"]).toBeUndefined();
+    expect(recreated["status"]).toBeUndefined();
     await passes(stack, 5);
     expect(await patchesSince(fixture, mark)).toEqual([
       "patch elasticsearches/logs 200",

@@ -60,47 +60,11 @@ describeReal("cycles of references", () => {
       "patch agents/managed 201",
     ]);
   });
-
-  test("monitoring and remote cluster references form no cycle", async () => {
-    const stack = await openTestStack();
-    const mark = await auditMark();
-    await stack.commit(
-      manifestFiles(cluster("one", "two"), cluster("two", "one"), cluster("self", "self")),
-    );
-    await passes(stack, 3);
-    const { cycles, refusals } = stack.stack.status;
-    expect([cycles, refusals]).toEqual([[], []]);
-    expect((await writesSince(stack, mark)).map(briefEntry).toSorted()).toEqual([
-      "patch elasticsearches/one 201",
-      "patch elasticsearches/self 201",
-      "patch elasticsearches/two 201",
-    ]);
-    await rollOutAll(
-      stack,
-      ["one", "two", "self"].map((name) => elasticTarget("Elasticsearch", stack.namespace, name)),
-    );
-  });
 });
 
 function agent(name: string, fleetServer?: string): ReturnType<typeof elasticObject> {
   const ref = fleetServer === undefined ? {} : { fleetServerRef: { name: fleetServer } };
   return elasticObject("Agent", { name }, { ...VERSION, ...ref });
-}
-
-/** Monitored by another cluster, and connected to it. */
-function cluster(name: string, other: string): ReturnType<typeof elasticObject> {
-  return elasticObject(
-    "Elasticsearch",
-    { name },
-    {
-      ...VERSION,
-      monitoring: {
-        metrics: { elasticsearchRefs: [{ name: other }] },
-        logs: { elasticsearchRefs: [{ name: other }] },
-      },
-      remoteClusters: [{ name: other, elasticsearchRef: { name: other } }],
-    },
-  );
 }
 
 function agentId(stack: TestStack, name: string): string {

@@ -17,6 +17,7 @@ import {
 } from "../../../support/rollout/elastic-stack.ts";
 import { setElasticStatus } from "../../../support/rollout/set-elastic-status.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
@@ -32,26 +33,26 @@ describeReal("gates of a reference", () => {
       { json: [{ op: "remove", path: "/status/version" }] },
       { as: "elastic-operator", subresource: "status" },
     );
-    const silent = await fixture.untilKibanaHeld("the silence is seen", (line) =>
+    const missingBlocker = await fixture.untilKibanaHeld("the missing version is seen", (line) =>
       line.includes("VersionUnknown"),
     );
-    expect(silent).toBe(
+    expect(missingBlocker).toBe(
       `Elasticsearch/logs VersionUnknown wants ${NEW} has status reports no version`,
     );
     // The same pass records the Event.
     expect(await notesOf(stack, "Kibana")).toContain(
       `waits for Elasticsearch/${stack.namespace}/logs: it has not reported a version yet, ${NEW} wanted (VersionUnknown)`,
     );
-    await eventually("the stored status says it", async () => {
+    await eventually("the stored status has the reason", async () => {
       await stack.pass();
       return (await storedStatus(stack)).includes('"reason":"VersionUnknown"');
     });
 
     await setElasticStatus(admin(), es, { version: "latest" });
-    const strange = await fixture.untilKibanaHeld("the strange one is seen", (line) =>
+    const invalidBlocker = await fixture.untilKibanaHeld("the invalid version is seen", (line) =>
       line.includes("latest"),
     );
-    expect(strange).toBe(
+    expect(invalidBlocker).toBe(
       `Elasticsearch/logs VersionUnknown wants ${NEW} has latest is not a valid version`,
     );
     await passes(stack, 5);
@@ -75,7 +76,7 @@ describeReal("gates of a reference", () => {
       await stack.pass();
       return admin().find(kibana);
     });
-    await eventually("the stored status says what was let through", async () => {
+    await eventually("the stored status reports the override", async () => {
       await stack.pass();
       return (await storedStatus(stack)).includes(
         `${elasticId("Elasticsearch", stack.namespace, "logs")} (lockstep) is allowed by unknownVersion: status reports no version`,
@@ -87,12 +88,17 @@ describeReal("gates of a reference", () => {
     );
   });
 
-  test.each([
-    { silent: "a", lagging: "b", refs: ["a", "b"] },
-    { silent: "a", lagging: "b", refs: ["b", "a"] },
-    { silent: "b", lagging: "a", refs: ["a", "b"] },
-    { silent: "b", lagging: "a", refs: ["b", "a"] },
-  ])(
+  test.each(
+    sampleRows(
+      [
+        { silent: "a", lagging: "b", refs: ["a", "b"] },
+        { silent: "a", lagging: "b", refs: ["b", "a"] },
+        { silent: "b", lagging: "a", refs: ["a", "b"] },
+        { silent: "b", lagging: "a", refs: ["b", "a"] },
+      ],
+      ({ silent, refs }) => silent === "a" && refs[0] === "a",
+    ),
+  )(
     "an allowed target without a version ($silent of $refs) does not hide one that lags",
     async (row) => {
       const stack = await openTestStack({ config: ["gates: { unknownVersion: allow }"] });

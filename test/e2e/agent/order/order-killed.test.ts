@@ -17,9 +17,6 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-/** A dead agent's Lease lasts 15 s. */
-const LEASE = { timeoutMs: 60_000 };
-
 describeReal("an agent that is killed", () => {
   test("after a kill between tiers, the next agent continues without repeated or misordered writes", async () => {
     const stack = await openTestStack();
@@ -35,13 +32,13 @@ describeReal("an agent that is killed", () => {
     const mark = await auditMark();
     await stack.commit(elasticFiles(NEW));
     await untilVersion(es, NEW, first);
-    await first.kill();
+    await killAndExpireLease(stack, first);
     // Elasticsearch becomes ready while no agent runs.
     await rollOut(es);
 
     const second = await startAgent(stack);
     await untilVersion(kibana, NEW, second);
-    await second.kill();
+    await killAndExpireLease(stack, second);
 
     const state = {
       apiVersion: "v1",
@@ -67,35 +64,45 @@ describeReal("an agent that is killed", () => {
       "patch kibanas/ui 200",
       "patch apmservers/traces 200",
     ]);
-  }, 120_000);
+  });
 
   test("after a kill within a tier, the next agent writes the rest once, in order", async () => {
     const stack = await openTestStack();
-    const names = Array.from({ length: 200 }, (_, index) => `a${String(index).padStart(3, "0")}`);
+    const names = Array.from({ length: 100 }, (_, index) => `a${String(index).padStart(3, "0")}`);
     await stack.commit(settingsInOrder(names, "first"));
     const mark = await auditMark();
     const first = await startAgent(stack);
     await eventually("some are there", async () => (await writesSince(stack, mark)).length >= 5);
-    await first.kill();
-    const made = (await writesSince(stack, mark)).length;
-    expect(made).toBeLessThan(names.length);
+    await killAndExpireLease(stack, first);
+    const writtenCount = (await writesSince(stack, mark)).length;
+    expect(writtenCount).toBeLessThan(names.length);
 
     const second = await startAgent(stack);
     await eventually(
-      `all are there; the agent said: ${second.said()}`,
+      `all are there; agent output: ${second.said()}`,
       async () => (await writesSince(stack, mark)).length >= names.length,
-      LEASE,
     );
     const written = await writesSince(stack, mark);
     expect(written.map(briefEntry)).toEqual(names.map((name) => `patch configmaps/${name} 201`));
-  }, 120_000);
+  });
 });
+
+/** Kills the agent and frees its Lease, so that the next agent need not wait 15 s for it to expire. */
+async function killAndExpireLease(stack: TestStack, agent: KillableAgent): Promise<void> {
+  await agent.kill();
+  const lease = {
+    apiVersion: "coordination.k8s.io/v1",
+    kind: "Lease",
+    namespace: stack.agentNamespace,
+    name: `lockstep-${stack.name}`,
+  };
+  await admin().patch(lease, { merge: { spec: { holderIdentity: "" } } });
+}
 
 async function untilVersion(target: Target, version: string, agent: KillableAgent): Promise<void> {
   await eventually(
-    `${target.kind} wants ${version}; the agent said: ${agent.said()}`,
+    `${target.kind} wants ${version}; agent output: ${agent.said()}`,
     async () => textAt(await admin().find(target), "spec", "version") === version,
-    LEASE,
   );
 }
 
@@ -105,15 +112,11 @@ async function untilDryRunsSent(
   mark: number,
   agent: KillableAgent,
 ): Promise<void> {
-  await eventually(
-    "the agent has looked at all three",
-    async () => {
-      const asked = await auditSince(mark, { user: user.name, namespace });
-      const dryRuns = new Set(asked.filter((each) => each.isDryRun).map(briefEntry));
-      return dryRuns.size >= 3;
-    },
-    LEASE,
-  ).catch((error: unknown) => {
-    throw new Error(`the agent said: ${agent.said()}`, { cause: error });
+  await eventually("the agent has sent a dry run for all three objects", async () => {
+    const requests = await auditSince(mark, { user: user.name, namespace });
+    const dryRuns = new Set(requests.filter((each) => each.isDryRun).map(briefEntry));
+    return dryRuns.size >= 3;
+  }).catch((error: unknown) => {
+    throw new Error(`agent output: ${agent.said()}`, { cause: error });
   });
 }

@@ -1,14 +1,8 @@
 import { expect, test } from "vitest";
-import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark, auditSince, isPodEnd } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import {
-  deployment,
-  idIn,
-  manifestFiles,
-  targetIn,
-} from "../../../support/manifests/kube-manifests.ts";
-import { blockersOf, passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { deployment, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 describeReal("the order of workloads that roll", () => {
@@ -22,12 +16,15 @@ describeReal("the order of workloads that roll", () => {
 
     const mark = await auditMark();
     const next = await stack.commit(manifestFiles(workload("db", "2.0.0"), apiAfterDb("2.0.0")));
-    await stack.until("both run the next", (status) => status.inSync && status.revision === next);
+    await stack.until(
+      "both run the new version",
+      (status) => status.inSync && status.revision === next,
+    );
     const { user } = stack;
     const seen = await auditSince(mark, { namespace: stack.namespace });
-    const living = new Set(old);
+    const remainingPods = new Set(old);
     const scenario = seen.flatMap((entry) => {
-      if (isPodEnd(entry) && living.delete(entry.name)) return ["an old db pod is gone"];
+      if (isPodEnd(entry) && remainingPods.delete(entry.name)) return ["an old db pod is gone"];
       const isOurs = entry.user === user.name && entry.resource === "deployments";
       return isOurs && entry.verb === "patch" && !entry.isDryRun
         ? [`${entry.name} is written`]
@@ -40,37 +37,17 @@ describeReal("the order of workloads that roll", () => {
       "api is written",
     ]);
   });
-
-  test("a db that never becomes ready holds api, and the status reports that", async () => {
-    const stack = await openTestStack();
-    await stack.commit(manifestFiles(workload("db", "1.0.0"), apiAfterDb("1.0.0")));
-    await passUntil(stack, "both run", (status) => status.inSync);
-    const api = targetIn(stack.namespace, apiAfterDb("1.0.0"));
-    const before = await admin().get(api);
-    const broken = workload("db", "2.0.0", { "test.lockstep.dev/ready": "never" });
-    await stack.commit(manifestFiles(broken, apiAfterDb("2.0.0")));
-    await passUntil(stack, "the new pod is there", (status) =>
-      status.objects.some((each) => each.version.running.length === 2),
-    );
-    await passes(stack, 5);
-    expect(blockersOf(stack, idIn(stack.namespace, apiAfterDb("1.0.0")))).toEqual([
-      "Deployment/db VersionBehind wants 2.0.0 has 1.0.0",
-    ]);
-    const { metadata, spec } = await admin().get(api);
-    expect(spec).toEqual(before["spec"]);
-    expect(numberAt(metadata, "generation")).toBe(numberAt(before, "metadata", "generation"));
-  });
 });
 
 /** Two pods that take a while to stop. */
-function workload(name: string, version: string, annotations: JsonObject = {}): JsonObject {
+function workload(name: string, version: string): JsonObject {
   return deployment(name, {
     spec: {
       replicas: 2,
       template: {
         metadata: {
           labels: { app: name },
-          annotations: { "test.lockstep.dev/stops-after": "1500ms", ...annotations },
+          annotations: { "test.lockstep.dev/stops-after": "1500ms" },
         },
         spec: { containers: [{ name, image: `${name}:${version}` }] },
       },

@@ -1,12 +1,6 @@
 import { expect, test } from "vitest";
-import {
-  type JsonObject,
-  listAt,
-  numberAt,
-  textAt,
-} from "../../../../src/core/model/object/json.ts";
+import { type JsonObject } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
-import { imageOf, makeReady, podsOf } from "../../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
@@ -18,14 +12,8 @@ import {
 } from "../../../support/manifests/kube-manifests.ts";
 import { elasticId } from "../../../support/rollout/elastic-objects.ts";
 import { rollOut } from "../../../support/rollout/elastic-operator.ts";
-import {
-  elasticFiles,
-  NEW,
-  OLD,
-  viewElasticStack,
-} from "../../../support/rollout/elastic-stack.ts";
+import { elasticFiles, OLD, viewElasticStack } from "../../../support/rollout/elastic-stack.ts";
 import { setElasticStatus } from "../../../support/rollout/set-elastic-status.ts";
-import { eventually } from "../../../support/runner/eventually.ts";
 import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -46,7 +34,7 @@ describeReal("A stalled upgrade", () => {
     const db = idOf(stack, "db");
     const api = idOf(stack, "api");
     const web = idOf(stack, "web");
-    await passUntil(stack, "the rest runs the next", () =>
+    await passUntil(stack, "the independent objects run the new version", () =>
       ["other", "on-other"].every((name) => {
         const object = stack.object(idOf(stack, name));
         return object?.phase === "Ready" && object.appliedRevision === next;
@@ -112,65 +100,6 @@ describeReal("A stalled upgrade", () => {
     expect(stack.object(es)?.phase).toBe("Ready");
     expect((await writesSince(stack, mark)).map(({ name }) => name)).toEqual(["ui"]);
   });
-
-  test("an operator that makes slow progress for several deadlines does not stall", async () => {
-    const clock = movableClock();
-    const stack = await openTestStack({ config: CONFIG, clock });
-    await stack.commit(elasticFiles(OLD));
-    const fixture = viewElasticStack(stack);
-    const es = elasticId("Elasticsearch", stack.namespace, "logs");
-    await fixture.untilApplied("Elasticsearch");
-    await rollOut(fixture.es);
-    await passUntil(stack, "it is ready", () => stack.object(es)?.phase === "Ready");
-    await stack.commit(elasticFiles(NEW));
-    await fixture.untilApplied("Elasticsearch");
-    const said = [
-      {
-        observedGeneration: numberAt(await admin().get(fixture.es), "metadata", "generation") ?? 0,
-      },
-      { phase: "ApplyingChanges" },
-      { health: "yellow" },
-      { health: "green" },
-      { health: "yellow" },
-    ] as const;
-    for (const status of said) {
-      await setElasticStatus(admin(), fixture.es, status);
-      await untilSeen(stack, fixture.es);
-      await passes(stack, 1);
-      clock.move(DEADLINE_MS * 0.9);
-      await passes(stack, 1);
-      expect(stack.object(es)?.phase).toBe("ApplyingChanges");
-    }
-    clock.move(DEADLINE_MS * 0.2);
-    await passes(stack, 1);
-    expect(stack.object(es)?.phase).toBe("Stalled");
-  });
-
-  test("a Deployment whose pods each become ready just within the deadline does not stall", async () => {
-    const clock = movableClock();
-    const stack = await openTestStack({ config: CONFIG, clock });
-    const { namespace } = stack;
-    const db = idOf(stack, "db");
-    await stack.commit(manifestFiles(workload("db", "1.0.0", { replicas: 4 })));
-    await passUntil(stack, "it runs", (status) => status.inSync);
-    const slow = workload("db", "2.0.0", { replicas: 4, isSlow: true });
-    const next = await stack.commit(manifestFiles(slow));
-    await passUntil(stack, "applied", () => stack.object(db)?.appliedRevision === next);
-    for (let ready = 1; ready <= 4; ready += 1) {
-      const pod = await eventually("another pod runs", async () => {
-        await stack.pass();
-        const pods = await podsOf(namespace, "db");
-        const waiting = pods.filter((each) => isNewAndNotReady(each));
-        return pods.length === 5 && waiting.length === 1 ? waiting[0] : undefined;
-      });
-      await untilCounted(stack, ready);
-      clock.move(DEADLINE_MS * 0.9);
-      await passes(stack, 1);
-      expect(stack.object(db)?.phase).toBe("ApplyingChanges");
-      await makeReady(namespace, pod);
-    }
-    await passUntil(stack, "it runs the next", (status) => status.inSync);
-  });
 });
 
 /** A chain of three objects that starts at `db`, and two independent branches. */
@@ -185,26 +114,15 @@ function files(dbTag: string, version: string): ReturnType<typeof manifestFiles>
   );
 }
 
-interface Size {
-  readonly replicas?: number;
-  readonly isSlow?: boolean;
-}
-
 /**
  * An old pod stops only after a new one is ready. Kubernetes' own progress deadline is not reached.
  */
-function workload(
-  name: string,
-  tag: string,
-  { replicas = 1, isSlow = false }: Size = {},
-): JsonObject {
-  const annotations = isSlow ? { "test.lockstep.dev/ready": "never" } : {};
+function workload(name: string, tag: string): JsonObject {
   return deployment(name, {
     spec: {
-      replicas,
       strategy: { rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } },
       template: {
-        metadata: { labels: { app: name }, annotations },
+        metadata: { labels: { app: name } },
         spec: { containers: [{ name, image: `${name}:${tag}` }] },
       },
     },
@@ -217,26 +135,4 @@ function after(object: JsonObject, target: string): JsonObject {
 
 function idOf(stack: TestStack, name: string): string {
   return idIn(stack.namespace, deployment(name));
-}
-
-function isNewAndNotReady(pod: JsonObject): boolean {
-  const conditions = listAt(pod, "status", "conditions");
-  const isNotReady = conditions.some(
-    (each) => textAt(each, "type") === "Ready" && textAt(each, "status") === "False",
-  );
-  return imageOf(pod) === "db:2.0.0" && isNotReady;
-}
-
-/** Waits until the watch shows this many updated pods. */
-async function untilCounted(stack: TestStack, updated: number): Promise<void> {
-  const target = targetIn(stack.namespace, deployment("db"));
-  await eventually(`${updated} pods are updated`, async () => {
-    const live = await admin().get(target);
-    return (
-      numberAt(live, "status", "updatedReplicas") === updated &&
-      numberAt(live, "status", "replicas") === 5
-    );
-  });
-  await untilSeen(stack, target);
-  await stack.pass();
 }

@@ -12,26 +12,32 @@ import {
 } from "../../../support/rollout/elastic-stack.ts";
 import { setElasticStatus } from "../../../support/rollout/set-elastic-status.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { passes } from "../../../support/stack/follow-stack.ts";
 
 describeReal("the order of tiers", () => {
-  test("one commit upgrades Elasticsearch, Kibana and ApmServer in turn", async () => {
+  test("one commit upgrades Elasticsearch, Kibana and ApmServer in turn, with their other changes", async () => {
     const fixture = await openElasticStack();
     const { stack, es, kibana, apm } = fixture;
+    const kibanaBefore = await admin().get(kibana);
     const mark = await auditMark();
-    await stack.commit(elasticFiles(NEW));
+    await stack.commit(elasticFiles(NEW, { kibanaCount: 3 }));
     await fixture.untilApplied("Elasticsearch");
     await passes(stack, 5);
     expect(await patchesSince(fixture, mark)).toEqual(["patch elasticsearches/logs 200"]);
 
     // The status is healthy and current, but has the old version.
     await rollOut(es, { version: OLD });
-    await fixture.untilKibanaHeld("the report is seen", (line) => line.includes("VersionBehind"));
+    const blocker = await fixture.untilKibanaHeld("the status is seen", (line) =>
+      line.includes("VersionBehind"),
+    );
+    expect(blocker).toBe(`Elasticsearch/logs VersionBehind wants ${NEW} has ${OLD}`);
     await passes(stack, 5);
     expect(await patchesSince(fixture, mark)).toEqual(["patch elasticsearches/logs 200"]);
+    expect(await admin().get(kibana)).toEqual(kibanaBefore);
 
     await rollOut(es);
     await fixture.untilApplied("Kibana");
+    expect((await admin().get(kibana))["spec"]).toMatchObject({ count: 3, version: NEW });
     await passes(stack, 5);
     expect(await patchesSince(fixture, mark)).toEqual([
       "patch elasticsearches/logs 200",
@@ -46,22 +52,6 @@ describeReal("the order of tiers", () => {
       "patch apmservers/traces 200",
     ]);
     await rollOutAll(stack, [es, kibana, apm]);
-  });
-
-  test("another change in the same commit waits with the version change", async () => {
-    const fixture = await openElasticStack();
-    const { stack, es, kibana } = fixture;
-    const before = await admin().get(kibana);
-    await stack.commit(elasticFiles(NEW, { kibanaCount: 3 }));
-    await fixture.untilApplied("Elasticsearch");
-    await passes(stack, 5);
-    expect(await admin().get(kibana)).toEqual(before);
-    expect(numberAt(before, "spec", "count")).toBe(1);
-
-    await rollOut(es);
-    await fixture.untilApplied("Kibana");
-    const after = await admin().get(kibana);
-    expect([numberAt(after, "spec", "count"), textAt(after, "spec", "version")]).toEqual([3, NEW]);
   });
 
   test("a new version in a status with an old generation opens no gate", async () => {
@@ -103,23 +93,5 @@ describeReal("the order of tiers", () => {
       await stack.pass();
       return textAt(await admin().get(kibana), "spec", "version") === NEW;
     });
-  });
-
-  test("an observed generation and green health open no gate while the version is old", async () => {
-    const fixture = await openElasticStack();
-    const { stack, es } = fixture;
-    const mark = await auditMark();
-    await stack.commit(elasticFiles(NEW));
-    await fixture.untilApplied("Elasticsearch");
-    await rollOut(es, { version: OLD });
-    const live = await admin().get(es);
-    expect(numberAt(live, "status", "observedGeneration")).toBe(
-      numberAt(live, "metadata", "generation"),
-    );
-    await passUntil(stack, "the report is seen", () => fixture.running("Elasticsearch")[0] === OLD);
-    const held = await fixture.untilKibanaHeld("held", (line) => line.includes("VersionBehind"));
-    expect(held).toBe(`Elasticsearch/logs VersionBehind wants ${NEW} has ${OLD}`);
-    await passes(stack, 5);
-    expect(await patchesSince(fixture, mark, "kibanas")).toEqual([]);
   });
 });

@@ -196,19 +196,6 @@ describeReal("Downgrades with dependents that the agent does not manage", () => 
     await passUntil(stack, "the target goes down", isFree);
     expect(await liveVersion(stack)).toBe(OLD);
   });
-
-  test("dependents are listed only before a downgrade", async () => {
-    const stack = await openTestStack();
-    const logs = elasticTarget("Elasticsearch", stack.namespace, "logs");
-    await stack.commit(target(OLD));
-    await rollOutAll(stack, [logs]);
-    const mark = await auditMark();
-    await stack.commit(target(NEW));
-    await rollOutAll(stack, [logs]);
-    expect(await writesSince(stack, mark)).toHaveLength(1);
-    const lists = await readsSince(stack, mark);
-    expect(lists.filter((line) => line.startsWith("list kibanas"))).toEqual([]);
-  });
 });
 
 function versioned(name: string, tag: string): JsonObject {

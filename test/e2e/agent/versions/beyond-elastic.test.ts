@@ -4,6 +4,7 @@ import { freshGroup, reportReady, serveKind } from "../../../support/cluster/cus
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, idIn, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { operate } from "../../../support/rollout/operator-kinds.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { blockersOf, passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly, findLive } from "../../../support/stack/whole-commits.ts";
@@ -14,32 +15,15 @@ function running(name: string, tag: string, after?: string): JsonObject {
 }
 
 describeReal("Version gates beyond Elastic", () => {
-  test.concurrent("image variants and bare majors open gates, and prereleases do not", async ({
-    onTestFinished,
-  }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
-    await commitOnly(
-      stack,
-      running("db", "16.4-alpine"),
-      running("api", "1.0.0", "Deployment.apps/db@>=16.4.0"),
-      running("backup", "16.4", "Deployment.apps/db@lockstep"),
-      running("cache", "8"),
-      running("web", "1.0.0", "Deployment.apps/cache@>=7"),
-      running("picky", "1.0.0", "Deployment.apps/cache@>=8.2"),
-      running("queue", "4.1.0-rc.1"),
-      running("worker", "1.0.0", "Deployment.apps/queue@>=4.1.0"),
-    );
-    await stack.pass();
-    const held = (await stack.sync()).objects.filter(({ phase }) => phase !== "Ready");
-    expect(
-      held.map(({ id, blockers }) => `${id.split("/").at(-1)} ${blockers[0]?.reason}`),
-    ).toEqual(["picky VersionUnknown", "worker VersionOutOfRange"]);
-  });
-
-  test.concurrent.for([
-    { via: "StatefulSet", field: "version", prefix: "" },
-    { via: "Deployment", field: "image", prefix: "registry:5000/team/db:" },
-  ])(
+  test.concurrent.for(
+    sampleRows(
+      [
+        { via: "StatefulSet", field: "version", prefix: "" },
+        { via: "Deployment", field: "image", prefix: "registry:5000/team/db:" },
+      ],
+      ({ field }) => field === "image",
+    ),
+  )(
     "a lower-case kind with spec.$field runs what the pods of its $via run",
     async ({ via, field, prefix }, { onTestFinished }) => {
       const group = freshGroup();

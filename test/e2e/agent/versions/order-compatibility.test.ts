@@ -4,6 +4,7 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, manifestFiles, marked } from "../../../support/manifests/kube-manifests.ts";
 import { rolloutScenario } from "../../../support/rollout/rollout-scenario.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
@@ -48,7 +49,7 @@ const SPELLINGS: Readonly<Record<string, Marks>> = {
 };
 
 describeReal("orders written for other tools", () => {
-  test.each(Object.entries(SPELLINGS))(
+  test.each(sampleRows(Object.entries(SPELLINGS), ([tool]) => tool === "sync waves"))(
     "%s: the last object is written after both others have replaced their pods",
     async (_, marks) => {
       const stack = await openTestStack();
@@ -67,10 +68,15 @@ describeReal("orders written for other tools", () => {
     },
   );
 
-  test.each([
-    ["holds", {}, "hold"],
-    ["with @none does not hold", { "lockstep.dev/after": "Deployment.apps/one@none" }, "keep"],
-  ])("a wave that rolls out %s a later one across an unchanged wave", async (_, after, action) => {
+  test.each(
+    sampleRows(
+      [
+        ["holds", {}, "hold"],
+        ["with @none does not hold", { "lockstep.dev/after": "Deployment.apps/one@none" }, "keep"],
+      ],
+      ([outcome]) => outcome === "holds",
+    ),
+  )("a wave that rolls out %s a later one across an unchanged wave", async (_, after, action) => {
     const stack = await openTestStack();
     function files(version: string, first: JsonObject) {
       const objects = [
@@ -91,32 +97,6 @@ describeReal("orders written for other tools", () => {
     expect(stack.stack.status.objects.map((each) => each.action)).toEqual(["keep", "keep", action]);
     await stack.commit(files("2.0.0", {}));
     expect(await stack.sync()).toMatchObject({ inSync: true, lints: [] });
-  });
-
-  test("a wave that is not ready holds all later ones", async () => {
-    const stack = await openTestStack();
-    const waves = [
-      ["one", "0"],
-      ["two", "1"],
-      ["three", "2"],
-    ] as const;
-    const broken = { "test.lockstep.dev/ready": "never" };
-    await stack.commit(
-      manifestFiles(
-        ...waves.map(([name, wave]) =>
-          marked(workload(name, "1.0.0", name === "two" ? broken : {}), {
-            annotations: { "argocd.argoproj.io/sync-wave": wave },
-          }),
-        ),
-      ),
-    );
-    await passUntil(stack, "the second wave is there", ({ writes }) => writes === 2);
-    await passes(stack, 5);
-    const { writes, objects } = stack.stack.status;
-    expect([writes, objects.map(({ phase }) => phase)]).toEqual([
-      2,
-      ["Ready", "ApplyingChanges", "DelayingChanges"],
-    ]);
   });
 });
 

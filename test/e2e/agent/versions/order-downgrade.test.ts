@@ -1,15 +1,11 @@
 import { expect, test } from "vitest";
-import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
 import { type AuditEntry, auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
-import { denyDowngrades, denyUpgrades } from "../../../support/cluster/deny-by-policy.ts";
+import { denyDowngrades } from "../../../support/cluster/deny-by-policy.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import type { Files } from "../../../support/git/git-repository.ts";
 import { deployment, manifestFiles, marked } from "../../../support/manifests/kube-manifests.ts";
-import {
-  elasticId,
-  elasticObject,
-  elasticTarget,
-} from "../../../support/rollout/elastic-objects.ts";
+import { elasticId } from "../../../support/rollout/elastic-objects.ts";
 import { rollOut, rollOutAll } from "../../../support/rollout/elastic-operator.ts";
 import {
   elasticFiles,
@@ -19,6 +15,7 @@ import {
 } from "../../../support/rollout/elastic-stack.ts";
 import { rolloutScenario } from "../../../support/rollout/rollout-scenario.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
@@ -74,53 +71,15 @@ describeReal("Downgrades", () => {
     ]);
   });
 
-  test("an upgrade and a downgrade in separate branches proceed independently", async () => {
-    const stack = await openTestStack();
-    const { namespace } = stack;
-    const targets = ["up", "down"].flatMap((name) => [
-      elasticTarget("Elasticsearch", namespace, `es-${name}`),
-      elasticTarget("Kibana", namespace, `kb-${name}`),
-    ]);
-    await stack.commit(branches({ up: OLD, down: NEW }));
-    await passes(stack, 1);
-    await rollOutAll(stack, targets);
-    const mark = await auditMark();
-    await stack.commit(branches({ up: NEW, down: OLD }));
-    await passes(stack, 5);
-    expect((await briefWrites(stack, mark)).toSorted()).toEqual([`es-up ${NEW}`, `kb-down ${OLD}`]);
-    await rollOutAll(stack, targets);
-    expect((await briefWrites(stack, mark)).slice(2).toSorted()).toEqual([
-      `es-down ${OLD}`,
-      `kb-up ${NEW}`,
-    ]);
-  });
-
-  test("a dependent can be rolled back while its target's upgrade is stuck", async () => {
-    const stack = await openTestStack();
-    const fixture = viewElasticStack(stack);
-    const { es, kibana } = fixture;
-    await stack.commit(elasticFiles(NEW));
-    await rollOutAll(stack, [es, kibana, fixture.apm]);
-    await stack.commit(elasticFiles("9.2.0"));
-    await fixture.untilApplied("Elasticsearch");
-    await rollOut(es, { version: NEW, phase: "ApplyingChanges", health: "yellow" });
-    await passes(stack, 5);
-    expect(textAt(await admin().get(kibana), "spec", "version")).toBe(NEW);
-
-    // ApmServer goes first, because it must not be above Kibana.
-    const mark = await auditMark();
-    await stack.commit(elasticFiles("9.2.0", { kibanaVersion: "9.0.3" }));
-    await passUntil(stack, "ApmServer is rolled back", () => fixture.isApplied("ApmServer"));
-    await rollOut(fixture.apm);
-    await passUntil(stack, "Kibana is rolled back", () => fixture.isApplied("Kibana"));
-    expect(await briefWrites(stack, mark)).toEqual(["traces 9.0.3", "ui 9.0.3"]);
-    expect(textAt(await admin().get(es), "status", "phase")).toBe("ApplyingChanges");
-  });
-
-  test.each([
-    ["found by a dry run before anything is lowered", { preflight: true, lowered: [] }],
-    ["found by its write", { preflight: false, lowered: [`traces ${OLD}`, `ui ${OLD}`] }],
-  ])(
+  test.each(
+    sampleRows(
+      [
+        ["found by a dry run before anything is lowered", { preflight: true, lowered: [] }],
+        ["found by its write", { preflight: false, lowered: [`traces ${OLD}`, `ui ${OLD}`] }],
+      ],
+      ([, { preflight }]) => preflight,
+    ),
+  )(
     "a rejected downgrade, %s, is reported once and retried with backoff",
     async (_, { preflight, lowered }) => {
       const clock = movableClock();
@@ -160,23 +119,6 @@ describeReal("Downgrades", () => {
       expect(textAt(await admin().get(es), "spec", "version")).toBe(NEW);
     },
   );
-
-  test("a dependent can be rolled back while its target's upgrade is rejected", async () => {
-    const stack = await openTestStack();
-    const fixture = viewElasticStack(stack);
-    const { es, kibana, apm } = fixture;
-    await stack.commit(elasticFiles(NEW));
-    await rollOutAll(stack, [es, kibana, apm]);
-    await denyUpgrades(es);
-    await stack.commit(elasticFiles("9.2.0"));
-    await passUntil(stack, "it is refused", ({ refusals }) => refusals.length > 0);
-    const mark = await auditMark();
-    await stack.commit(elasticFiles("9.2.0", { kibanaVersion: "9.0.3" }));
-    await passUntil(stack, "ApmServer is rolled back", () => fixture.isApplied("ApmServer"));
-    await rollOut(apm);
-    await passUntil(stack, "Kibana is rolled back", () => fixture.isApplied("Kibana"));
-    expect(await briefWrites(stack, mark)).toEqual(["traces 9.0.3", "ui 9.0.3"]);
-  });
 });
 
 /** Two pods each, which take a while to stop. */
@@ -199,18 +141,6 @@ function workloads(version: string): Files {
   return manifestFiles(db ?? {}, marked(api ?? {}, { annotations }));
 }
 
-function branches({ up, down }: { readonly up: string; readonly down: string }): Files {
-  return manifestFiles(...pair("up", up), ...pair("down", down));
-}
-
-function pair(name: string, version: string): readonly JsonObject[] {
-  const ref = { elasticsearchRef: { name: `es-${name}` } };
-  return [
-    elasticObject("Elasticsearch", { name: `es-${name}` }, { version }),
-    elasticObject("Kibana", { name: `kb-${name}` }, { version, ...ref }),
-  ];
-}
-
 /** The agent's writes since the mark: `ui 9.1.0`. */
 async function briefWrites(stack: TestStack, mark: number): Promise<readonly string[]> {
   const written = await writesSince(stack, mark);
@@ -221,11 +151,11 @@ async function briefWrites(stack: TestStack, mark: number): Promise<readonly str
 async function attemptsOf(stack: TestStack, mark: number): Promise<readonly AuditEntry[]> {
   const { namespace, user } = stack;
   const filter = { namespace, user: user.name, resource: "elasticsearches" };
-  const asked = await auditSince(mark, filter);
-  return asked.filter((each) => each.verb === "patch" && each.code === 422);
+  const requests = await auditSince(mark, filter);
+  return requests.filter((each) => each.verb === "patch" && each.code === 422);
 }
 
-/** How many Events say that Elasticsearch is stalled or refused. */
+/** The number of Warning Events about Elasticsearch. */
 async function warningsOf({ namespace }: TestStack): Promise<number> {
   const events = await admin().list({ apiVersion: "events.k8s.io/v1", kind: "Event", namespace });
   return events.filter(

@@ -19,6 +19,7 @@ import {
 } from "../../../support/rollout/elastic-objects.ts";
 import { NEW, OLD } from "../../../support/rollout/elastic-stack.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
@@ -27,7 +28,7 @@ const PASSWORD = "s3cr3t-of-the-outside";
 
 describeReal("targets outside the cluster", () => {
   test("polling opens the gate after an external upgrade, without any change in Kubernetes", async () => {
-    const { stack, server, kibana } = await openScene({ poll: "2s" });
+    const { stack, server, kibana } = await openFixture({ poll: "2s" });
     server.handle = respondWithVersion(OLD);
     await stack.commit(kibanaFiles(OLD));
     stack.start();
@@ -41,7 +42,7 @@ describeReal("targets outside the cluster", () => {
     await eventually("all is quiet", async () => {
       const mark = await auditMark();
       const before = server.requests.length;
-      await eventually("it was asked again", () => server.requests.length > before);
+      await eventually("it was polled again", () => server.requests.length > before);
       return (await auditSince(mark, { user: stack.user.name, isWrite: true })).length === 0;
     });
     server.handle = respondWithVersion(NEW);
@@ -52,39 +53,44 @@ describeReal("targets outside the cluster", () => {
   });
 
   test("the server is not polled while nothing waits, and the Secret is only read", async () => {
-    const { stack, server } = await openScene({ poll: "1s" });
+    const { stack, server } = await openFixture({ poll: "1s" });
     server.handle = respondWithVersion(NEW);
     const mark = await auditMark();
     await stack.commit(kibanaFiles(NEW));
     await passUntil(stack, "Kibana is applied", () => isAt(stack, NEW));
-    const asked = server.requests.length;
-    expect(asked).toBe(1);
+    const requestCount = server.requests.length;
+    expect(requestCount).toBe(1);
     await passes(stack, 3);
-    expect(server.requests).toHaveLength(asked);
+    expect(server.requests).toHaveLength(requestCount);
     const entries = await auditSince(mark, { user: stack.user.name, namespace: stack.namespace });
     const verbs = entries.filter((each) => each.resource === "secrets").map((each) => each.verb);
     expect(verbs.length).toBeGreaterThan(0);
     expect(verbs.filter((verb) => !["get", "list", "watch"].includes(verb))).toEqual([]);
   });
 
-  test.each([
-    {
-      fails: "401",
-      handle: respondWithStatus(401),
-      have: "it rejected the credentials in its Secret (401)",
-    },
-    { fails: "TLS", ca: "another", have: "its certificate is not trusted, or TLS failed" },
-    { fails: "time-out", handle: () => undefined, have: "the request to it timed out" },
-    {
-      fails: "redirect",
-      handle: respondWithStatus(302, { location: "/elsewhere" }),
-      have: "it returned a redirect, which Lockstep does not follow",
-    },
-    { fails: "host", allow: "es.example", have: "its host is not in external.allow" },
-  ])(
+  test.each(
+    sampleRows(
+      [
+        {
+          fails: "401",
+          handle: respondWithStatus(401),
+          have: "it rejected the credentials in its Secret (401)",
+        },
+        { fails: "TLS", ca: "another", have: "its certificate is not trusted, or TLS failed" },
+        { fails: "time-out", handle: () => undefined, have: "the request to it timed out" },
+        {
+          fails: "redirect",
+          handle: respondWithStatus(302, { location: "/elsewhere" }),
+          have: "it returned a redirect, which Lockstep does not follow",
+        },
+        { fails: "host", allow: "es.example", have: "its host is not in external.allow" },
+      ],
+      ({ fails }) => fails === "401",
+    ),
+  )(
     "$fails holds with ExternalUnreachable, and no credential is leaked",
     async ({ handle, ca, allow, have }) => {
-      const { stack, server } = await openScene({ ca, allow });
+      const { stack, server } = await openFixture({ ca, allow });
       server.handle = handle ?? respondWithVersion(NEW);
       const mark = await auditMark();
       await stack.commit({ ...kibanaFiles(NEW), ...manifestFiles(settings()) });
@@ -125,7 +131,7 @@ describeReal("targets outside the cluster", () => {
   );
 
   test("a host name that resolves to loopback is rejected, even if the configuration allows it", async () => {
-    const { stack, server } = await openScene({ host: "localhost", allow: "localhost" });
+    const { stack, server } = await openFixture({ host: "localhost", allow: "localhost" });
     server.handle = respondWithVersion(NEW);
     await stack.commit(kibanaFiles(NEW));
     await passUntil(stack, "Kibana is held", () => heldBy(stack).length > 0);
@@ -136,7 +142,7 @@ describeReal("targets outside the cluster", () => {
   });
 
   test("a missing Secret holds the dependent, and its creation triggers a query at once", async () => {
-    const { stack, server, createSecret } = await openScene({ hasSecret: false, poll: "1h" });
+    const { stack, server, createSecret } = await openFixture({ hasSecret: false, poll: "1h" });
     server.handle = respondWithVersion(NEW);
     await stack.commit(kibanaFiles(NEW));
     await passUntil(stack, "Kibana is held", () => heldBy(stack).length > 0);
@@ -147,7 +153,7 @@ describeReal("targets outside the cluster", () => {
   });
 
   test("a Secret in Git is applied first, both initially and when its URL changes", async () => {
-    const { stack, server, secret, kibana } = await openScene({ hasSecret: false });
+    const { stack, server, secret, kibana } = await openFixture({ hasSecret: false });
     const other = await startVersionServer();
     server.handle = respondWithVersion(OLD);
     await stack.commit({ ...kibanaFiles(OLD), ...manifestFiles(secret) });
@@ -165,7 +171,7 @@ describeReal("targets outside the cluster", () => {
   });
 
   test("a preview also queries the server once", async () => {
-    const { stack, server } = await openScene();
+    const { stack, server } = await openFixture();
     server.handle = respondWithVersion(OLD);
     await stack.commit(kibanaFiles(NEW));
     const { objects } = await stack.preview();
@@ -185,7 +191,7 @@ interface Fixture {
 }
 
 /** A stack that may query a local server, which the Secret `outside` describes. */
-async function openScene({
+async function openFixture({
   poll = "1s",
   host = "127.0.0.1",
   ca,

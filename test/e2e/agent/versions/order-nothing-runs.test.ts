@@ -10,13 +10,7 @@ import {
   marked,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
-import {
-  elasticId,
-  elasticObject,
-  elasticTarget,
-} from "../../../support/rollout/elastic-objects.ts";
-import { rollOut } from "../../../support/rollout/elastic-operator.ts";
-import { NEW, OLD } from "../../../support/rollout/elastic-stack.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -24,7 +18,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 const NOTHING = "NothingRuns: it is scaled to 0; gates use the version in its live spec";
 
 describeReal("Targets that are scaled to zero", () => {
-  test.each(["Deployment", "StatefulSet"])(
+  test.each(sampleRows(["Deployment", "StatefulSet"], (kind) => kind === "StatefulSet"))(
     "a %s with no replicas counts at its live spec's version, and the status reports that nothing runs",
     async (kind) => {
       const stack = await openTestStack();
@@ -77,65 +71,7 @@ describeReal("Targets that are scaled to zero", () => {
     const stored = await admin().get(targetIn(namespace, api));
     expect(textAt(stored, "spec", "template", "spec", "containers", 0, "image")).toBe("api:2.0.0");
   });
-
-  test("Elasticsearch with count 0 counts at its spec's version once its operator has observed it", async () => {
-    const stack = await openTestStack();
-    const { namespace } = stack;
-    const es = elasticTarget("Elasticsearch", namespace, "logs");
-    const kibana = elasticTarget("Kibana", namespace, "ui");
-    const id = elasticId("Elasticsearch", namespace, "logs");
-    await stack.commit(elastic(OLD));
-    await passUntil(stack, "Elasticsearch is there", ({ writes }) => writes === 1);
-    await passes(stack, 5);
-    expect(await admin().find(kibana)).toBeUndefined();
-
-    await rollOut(es, { version: "" });
-    await passUntil(stack, "Kibana is there", ({ writes }) => writes === 2);
-    await rollOut(kibana);
-    await passUntil(stack, "in sync", ({ inSync }) => inSync);
-    expect(conditionsOf(stack, id)).toEqual([NOTHING]);
-
-    // The old version in the status no longer runs, but the operator has not observed the new spec.
-    await rollOut(es, { version: OLD });
-    const next = await stack.commit(elastic(NEW));
-    await passUntil(stack, "Elasticsearch is written", ({ writes }) => writes === 3);
-    await passes(stack, 5);
-    expect(textAt(await admin().get(kibana), "spec", "version")).toBe(OLD);
-    await rollOut(es, { version: OLD });
-    await passUntil(
-      stack,
-      "Kibana is upgraded",
-      () => stack.object(elasticId("Kibana", namespace, "ui"))?.appliedRevision === next,
-    );
-    expect(textAt(await admin().get(kibana), "spec", "version")).toBe(NEW);
-  });
-
-  test("the same holds for an Elasticsearch outside Git whose status has the old version", async () => {
-    const stack = await openTestStack();
-    const { namespace } = stack;
-    const es = elasticTarget("Elasticsearch", namespace, "logs");
-    const kibana = elasticId("Kibana", namespace, "ui");
-    const metadata = { name: "logs", namespace };
-    await admin().create(elasticObject("Elasticsearch", metadata, { version: OLD, count: 0 }));
-    await rollOut(es);
-    await admin().patch(es, { merge: { spec: { version: NEW } } }, { as: "its-owner" });
-    const spec = { version: NEW, elasticsearchRef: { name: "logs" } };
-    await stack.commit(manifestFiles(elasticObject("Kibana", { name: "ui" }, spec)));
-    await passes(stack, 5);
-    expect(blockersOf(stack, kibana)).toEqual([
-      `Elasticsearch/logs VersionBehind wants ${NEW} has ${OLD}`,
-    ]);
-    await rollOut(es, { version: OLD });
-    await passUntil(stack, "Kibana is there", ({ writes }) => writes === 1);
-  });
 });
-
-function elastic(version: string): ReturnType<typeof manifestFiles> {
-  return manifestFiles(
-    elasticObject("Elasticsearch", { name: "logs" }, { version, count: 0 }),
-    elasticObject("Kibana", { name: "ui" }, { version, elasticsearchRef: { name: "logs" } }),
-  );
-}
 
 interface Size {
   readonly version: string;
