@@ -2,14 +2,10 @@ import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { imageOf, nameOf, podsOf } from "../../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import {
-  deployment,
-  idIn,
-  manifestFiles,
-  marked,
-} from "../../../support/manifests/kube-manifests.ts";
+import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { blockersOf, passUntil } from "../../../support/stack/follow-stack.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
+import { passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 /** Why the new revision cannot run, and the expected reason and message. */
@@ -47,8 +43,13 @@ const ROWS: readonly {
   })),
 ];
 
+/** The Deployment is covered by the quota test below, and by order-stalls.test.ts. */
+const SAMPLE = sampleRows(ROWS, ({ kind, reason }) =>
+  ["DaemonSet CrashLoopBackOff", "StatefulSet Unschedulable"].includes(`${kind} ${reason}`),
+);
+
 describeReal("the first cause of a stall", () => {
-  test.each(ROWS.map((row) => [row.kind, row.what, row] as const))(
+  test.each(SAMPLE.map((row) => [row.kind, row.what, row] as const))(
     "a %s whose new revision %s stalls, naming the new pod and the reason",
     async (kind, _, { tag, pod = {}, reason, message }) => {
       const stack = await openStackWithOldPod(kind);
@@ -88,25 +89,6 @@ describeReal("the first cause of a stall", () => {
     // The rollout continues once the quota is deleted.
     await admin().delete(quota);
     await passUntil(stack, "it runs", (status) => status.inSync);
-  });
-
-  test("a dependent waits and names the same cause", async () => {
-    const stack = await openStackWithOldPod("Deployment");
-    const db = workload("Deployment", { tag: "broken-2.0.0", pod: {} });
-    const api = marked(deployment("api"), {
-      annotations: { "lockstep.dev/after": "Deployment.apps/db" },
-    });
-    await stack.commit(manifestFiles(db, api));
-    const id = idIn(stack.namespace, api);
-    await passUntil(stack, "api shows the stall", () =>
-      blockersOf(stack, id).some((line) => line.includes(" Stalled ")),
-    );
-    expect(blockersOf(stack, id)).toEqual([
-      expect.stringMatching(
-        /^Deployment\/db Stalled wants broken-2.0.0 has pod db-[a-z0-9-]+: ImagePullBackOff: Back-off pulling image "db:broken-2.0.0"$/,
-      ),
-    ]);
-    expect(stack.object(id)?.phase).toBe("DelayingChanges");
   });
 });
 

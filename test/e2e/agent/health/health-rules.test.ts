@@ -2,7 +2,6 @@ import { randomBytes } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ClockPort } from "../../../../src/ports/clock-port.ts";
-import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
@@ -13,55 +12,19 @@ import {
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import { blockersOf, passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { movableClock } from "../../../support/time/movable-clock.ts";
 import { realClock } from "../../../support/time/real-clock.ts";
 
 describeReal("health rules of the config", () => {
-  test("a kind without conditions opens gates only when its ready rule holds", async () => {
-    const { stack, database, object } = await openDatabase([
-      `ready: status.phase == "Ready" && status.replicas >= spec.replicas && !exists(status.error)`,
-    ]);
-    const app = marked(settings("app", { a: "1" }), {
-      annotations: { "lockstep.dev/after": `Database.${groupOf(database)}/db@ready` },
-    });
-    await stack.commit(manifestFiles(object({ replicas: 2 }), app));
-    await passUntil(stack, "the database is there", ({ writes }) => writes === 1);
-    const mark = await auditMark();
-    async function seen(status: JsonObject): Promise<readonly string[]> {
-      await writeStatus(database, status);
-      await passUntil(stack, "it is seen", () =>
-        blockersOf(stack, idIn(stack.namespace, app)).some((line) =>
-          line.includes(JSON.stringify(status["phase"])),
-        ),
-      );
-      await passes(stack, 2);
-      return blockersOf(stack, idIn(stack.namespace, app));
-    }
-    await passes(stack, 3);
-    expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([
-      "Database/db NotReady wants ready has the health rule's ready condition is not met: status.phase is missing, status.replicas is missing, spec.replicas is 2, status.error is missing",
-    ]);
-    expect(await seen({ phase: "Creating", replicas: 2 })).toEqual([
-      `Database/db NotReady wants ready has the health rule's ready condition is not met: status.phase is "Creating", status.replicas is 2, spec.replicas is 2, status.error is missing`,
-    ]);
-    expect(await seen({ phase: "Ready", replicas: 1 })).toEqual([
-      `Database/db NotReady wants ready has the health rule's ready condition is not met: status.phase is "Ready", status.replicas is 1, spec.replicas is 2, status.error is missing`,
-    ]);
-    expect(await writesSince(stack, mark)).toEqual([]);
-    expect(stack.object(idIn(stack.namespace, object({})))?.phase).toBe("ApplyingChanges");
-
-    await writeStatus(database, { phase: "Ready", replicas: 2 });
-    await passUntil(stack, "the app is there", ({ writes }) => writes === 2);
-    await passUntil(stack, "in sync", (status) => status.inSync);
-    expect(stack.object(idIn(stack.namespace, object({})))?.phase).toBe("Ready");
-  });
-
-  test("a failed rule stalls the object at once and holds its dependents until it recovers", async () => {
-    const { stack, database, object } = await openDatabase([
-      `ready: status.phase == "Ready"`,
-      `failed: status.phase == "Broken"`,
-    ]);
+  test("a failed rule stalls the object and holds its dependents until it recovers", async () => {
+    const clock = movableClock();
+    const { stack, database, object } = await openDatabase(
+      [`ready: status.phase == "Ready"`, `failed: status.phase == "Broken"`],
+      clock,
+    );
     const app = marked(settings("app", { a: "1" }), {
       annotations: { "lockstep.dev/after": `Database.${groupOf(database)}/db` },
     });
@@ -69,6 +32,10 @@ describeReal("health rules of the config", () => {
     await passUntil(stack, "the database is there", ({ writes }) => writes === 1);
     await writeStatus(database, { phase: "Broken" });
     const id = idIn(stack.namespace, object({}));
+    await untilSeen(stack, database);
+    await stack.pass();
+    // A reported failure counts after ten seconds.
+    clock.move(10_000);
     await passUntil(stack, "it is stalled", () => stack.object(id)?.phase === "Stalled");
     expect(stack.object(id)?.cause).toEqual({
       pod: "",
@@ -86,8 +53,7 @@ describeReal("health rules of the config", () => {
   });
 
   test("without a rule or a status, a kind opens no gate and its health is unknown after a minute", async () => {
-    let aheadMs = 0;
-    const clock = { ...realClock, now: () => realClock.now() + aheadMs };
+    const clock = movableClock();
     const { stack, database, object } = await openDatabase([], clock);
     const app = marked(settings("app", { a: "1" }), {
       annotations: { "lockstep.dev/after": `Database.${groupOf(database)}/db` },
@@ -100,7 +66,7 @@ describeReal("health rules of the config", () => {
     expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([held]);
     expect(stack.object(id)?.phase).toBe("ApplyingChanges");
 
-    aheadMs = 61_000;
+    clock.move(61_000);
     await passes(stack, 2);
     expect(stack.object(id)?.phase).toBe("Ready");
     expect(stack.object(id)?.conditions.map(({ type }) => type)).toEqual(["HealthUnknown"]);

@@ -14,7 +14,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 
 /** Checks health against the status that the real API server and controllers write. */
 describeReal("Health of objects with real controllers", () => {
-  test("volumes and claims: free, bound, released; without a volume", async () => {
+  test("a volume is healthy until it is released, and a claim once it is bound", async () => {
     const fixture = await openHealthFixture();
     const volume = clusterWide("v1", "PersistentVolume", {
       capacity: { storage: "1Gi" },
@@ -27,16 +27,16 @@ describeReal("Health of objects with real controllers", () => {
     const claimed = fixture.claim("taken", {
       volumeName: textAt(volume, "metadata", "name") ?? "",
     });
-    const lonely = fixture.claim("lonely", { storageClassName: "nobody-provides" });
-    await fixture.create(claimed, lonely);
+    const unbound = fixture.claim("unbound", { storageClassName: "nobody-provides" });
+    await fixture.create(claimed, unbound);
     await fixture.untilVerdict(claimed, "ok");
     await fixture.untilVerdict(volume, "ok");
-    expect(await fixture.judge(lonely)).toBe("NotReady: phase Pending, not Bound");
+    expect(await fixture.judge(unbound)).toBe("NotReady: phase Pending, not Bound");
     await admin().delete(targetOf(claimed));
     await fixture.untilVerdict(volume, "NotReady: phase Released, neither Available nor Bound");
   });
 
-  test("autoscalers: one that reaches its workload, one without metrics at 0, one without a workload", async () => {
+  test("an autoscaler is healthy if its workload exists, even at 0 replicas", async () => {
     const fixture = await openHealthFixture();
     const { namespace } = fixture;
     const [web, none] = [fixture.autoscaler("web"), fixture.autoscaler("none")];
@@ -50,6 +50,8 @@ describeReal("Health of objects with real controllers", () => {
     );
     expect(await fixture.judge(web)).toBe("NotReady: AbleToScale is missing");
     await fixture.untilVerdict(web, "ok");
+    // This version has its conditions in an annotation.
+    expect(await fixture.judge({ ...web, apiVersion: "autoscaling/v1" })).toBe("ok");
     await fixture.untilVerdict(idle, "ok");
     await fixture.untilVerdict(
       none,
@@ -109,25 +111,25 @@ describeReal("Health of objects with real controllers", () => {
   test("a terminating namespace, and a CRD with a name conflict", async () => {
     const fixture = await openHealthFixture();
     const { suffix } = fixture;
-    const going: JsonObject = {
+    const namespace: JsonObject = {
       apiVersion: "v1",
       kind: "Namespace",
-      metadata: { name: `going-${suffix}` },
+      metadata: { name: `terminating-${suffix}` },
     };
     const keeper: JsonObject = {
       apiVersion: "v1",
       kind: "ConfigMap",
       metadata: {
         name: "keeper",
-        namespace: `going-${suffix}`,
+        namespace: `terminating-${suffix}`,
         finalizers: ["test.lockstep.dev/keep"],
       },
     };
-    await fixture.create(going);
-    await fixture.untilVerdict(going, "ok");
+    await fixture.create(namespace);
+    await fixture.untilVerdict(namespace, "ok");
     await admin().create(keeper);
-    await admin().delete(targetOf(going));
-    await fixture.untilVerdict(going, "TargetTerminating: it is being deleted");
+    await admin().delete(targetOf(namespace));
+    await fixture.untilVerdict(namespace, "TargetTerminating: it is being deleted");
     await admin().patch(
       targetOf(keeper),
       { json: [{ op: "remove", path: "/metadata/finalizers" }] },
@@ -146,7 +148,7 @@ describeReal("Health of objects with real controllers", () => {
     expect(await fixture.judge(first)).toBe("ok");
   });
 
-  test("jobs: done, suspended, past their deadline; a schedule of jobs", async () => {
+  test("a Job is healthy only once it completes, and a CronJob at once", async () => {
     const fixture = await openHealthFixture();
     const nowhere = { nodeSelector: { nowhere: "yes" } };
     const done = fixture.job("done", {});
@@ -168,7 +170,7 @@ describeReal("Health of objects with real controllers", () => {
     expect(await fixture.judge(cron)).toBe("ok");
   });
 
-  test("a load balancer without and with its address, an Ingress, a ReplicationController", async () => {
+  test("a load balancer needs an address, an Ingress does not, and a ReplicationController needs its pods", async () => {
     const fixture = await openHealthFixture();
     const { namespace } = fixture;
     const balancer = service("lb", { type: "LoadBalancer" }, { namespace });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
-import { deployment, idIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
+import { idIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { parseState } from "../../../support/rollout/health-states.ts";
 import {
   after,
@@ -14,6 +14,7 @@ import {
 import { eventually } from "../../../support/runner/eventually.ts";
 import { blockersOf, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
+import { movableClock } from "../../../support/time/movable-clock.ts";
 
 const ROUTE = `| | parents: [{conditions: [{type: Accepted, status: "True", observedGeneration: 1}, {type: ResolvedRefs, status: "True"}]}]`;
 
@@ -125,12 +126,13 @@ const CASES = [
 ] as const;
 
 describeReal("the status that operators write", () => {
-  test("holds dependents while it is unhealthy, stalls at once on a failure, and opens the gate when healthy", async () => {
+  test("holds dependents while it is unhealthy, stalls on a failure, and opens the gate when healthy", async () => {
     const kinds = new Set(
       CASES.map(([kind]) => kind).filter((kind) => !kind.endsWith(".elastic.co")),
     );
     await Promise.all([...kinds].map(async (kind) => serve(kind, OPEN)));
-    const stack = await openTestStack();
+    const clock = movableClock();
+    const stack = await openTestStack({ clock });
     const cases = CASES.map(([kind, unhealthy, quote, healthy], index) => {
       const { label, object } = parseState(kind, unhealthy);
       const target = resource(kind, `case-${index}`, object["spec"] ?? {});
@@ -151,8 +153,10 @@ describeReal("the status that operators write", () => {
     await Promise.all(
       cases.map(async ({ target, unhealthy }) => writeStatus(stack, target, unhealthy)),
     );
-    await eventually("every status is judged", async () => {
+    await eventually("every status is assessed", async () => {
       await stack.pass();
+      // A reported failure counts after ten seconds.
+      clock.move(2_000);
       for (const { label, quote, target, dependent } of cases) {
         expect(blockersOf(stack, idIn(stack.namespace, dependent))).toEqual([
           expect.stringContaining(quote),
@@ -209,23 +213,13 @@ describeReal("the status that operators write", () => {
     expect(await findLive(stack, [free, ...held])).toMatchObject([{ metadata: { name: "free" } }]);
   });
 
-  test("an autoscaling/v1 autoscaler and a ServiceMonitor without a status become ready", async () => {
+  test("a ServiceMonitor without a status becomes ready", async () => {
     const monitor = "ServiceMonitor.monitoring.coreos.com";
     await serve(monitor, OPEN);
     const stack = await openTestStack();
-    const scaleTargetRef = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
-    const autoscaler = {
-      apiVersion: "autoscaling/v1",
-      kind: "HorizontalPodAutoscaler",
-      metadata: { name: "web" },
-      spec: { scaleTargetRef, maxReplicas: 3 },
-    };
     const dependent = after("monitored", `${monitor}/web`);
-    await stack.commit(
-      manifestFiles(deployment("web"), autoscaler, resource(monitor, "web", {}), dependent),
-    );
+    await stack.commit(manifestFiles(resource(monitor, "web", {}), dependent));
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
-    expect(stack.object(idIn(stack.namespace, autoscaler))?.phase).toBe("Ready");
     expect(await findLive(stack, [dependent])).toHaveLength(1);
   });
 

@@ -12,6 +12,7 @@ import {
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import { OperatedObject, serveKind } from "../../../support/drift/operated-object.ts";
 import { marked, service, settings } from "../../../support/manifests/kube-manifests.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 const GROUP = "additions.example";
@@ -93,14 +94,19 @@ describeReal("What operators add", () => {
     expect(objectAt(await object.live(), "spec")).toEqual({ rules: [{ days: 1, filter: {} }] });
   });
 
-  test.concurrent.for([
-    ["no data", SECRET],
-    ["an empty map", { ...SECRET, data: {} }],
-    [
-      "empty TLS keys",
-      { ...SECRET, type: "kubernetes.io/tls", data: { "tls.crt": "", "tls.key": "" } },
-    ],
-  ] as const)(
+  test.concurrent.for(
+    sampleRows(
+      [
+        ["no data", SECRET],
+        ["an empty map", { ...SECRET, data: {} }],
+        [
+          "empty TLS keys",
+          { ...SECRET, type: "kubernetes.io/tls", data: { "tls.crt": "", "tls.key": "" } },
+        ],
+      ] as const,
+      ([data]) => data === "empty TLS keys",
+    ),
+  )(
     "a program's keys stay in a Secret with %s, and a person's do not",
     async ([, manifest], { onTestFinished: whenDone }) => {
       const object = await OperatedObject.open({ whenDone }, manifest);
@@ -116,12 +122,17 @@ describeReal("What operators add", () => {
     },
   );
 
-  test.concurrent.for([
-    ["a Secret", SECRET, {}],
-    ["a ConfigMap", { ...SECRET, kind: "ConfigMap" }, {}],
-    ["a Secret that keeps its placeholder", { ...SECRET, data: { key: "" } }, { key: "" }],
-    ["a Secret that drops its placeholder", { ...SECRET, data: { key: "" } }, {}],
-  ] as const)(
+  test.concurrent.for(
+    sampleRows(
+      [
+        ["a Secret", SECRET, {}],
+        ["a ConfigMap", { ...SECRET, kind: "ConfigMap" }, {}],
+        ["a Secret that keeps its placeholder", { ...SECRET, data: { key: "" } }, { key: "" }],
+        ["a Secret that drops its placeholder", { ...SECRET, data: { key: "" } }, {}],
+      ] as const,
+      ([what]) => what === "a Secret that drops its placeholder",
+    ),
+  )(
     "a program's keys outlive Git's first key in %s",
     async ([, manifest, blank], { onTestFinished: whenDone }) => {
       const object = await OperatedObject.open({ whenDone }, manifest);
@@ -146,7 +157,7 @@ describeReal("What operators add", () => {
     },
   );
 
-  test.concurrent.for(["kubectl-edit", "script"])(
+  test.concurrent.for(sampleRows(["kubectl-edit", "script"], (manager) => manager === "script"))(
     "what %s adds inside an atomic list is reverted although the controller wrote the list last",
     async (manager, { onTestFinished: whenDone }) => {
       const object = await OperatedObject.open({ whenDone }, bucket({ rules: [{ days: 1 }] }));
@@ -230,18 +241,20 @@ describeReal("What operators add", () => {
     expect(await object.live()).toMatchObject(edit);
   });
 
-  test.concurrent.for(["kustomize-controller", "argocd-controller"])(
-    "a take-over from %s leaves no entry of it",
-    async (as, { onTestFinished: whenDone }) => {
-      const namespace = await freshNamespace();
-      const manifest = settings("sky", { colour: "blue" }, { namespace });
-      const installed = marked(manifest, { labels: { by: as }, annotations: { by: as } });
-      await (as === "argocd-controller"
-        ? admin().create(installed, { as })
-        : admin().apply(installed, { as }));
-      const object = await OperatedObject.open({ whenDone, namespace }, manifest);
-      const entries = listAt(await object.live(), "metadata", "managedFields");
-      expect(entries.map((each) => textAt(each, "manager"))).toEqual(["lockstep"]);
-    },
-  );
+  test.concurrent.for(
+    sampleRows(
+      ["kustomize-controller", "argocd-controller"],
+      (manager) => manager === "argocd-controller",
+    ),
+  )("a take-over from %s leaves no entry of it", async (as, { onTestFinished: whenDone }) => {
+    const namespace = await freshNamespace();
+    const manifest = settings("sky", { colour: "blue" }, { namespace });
+    const installed = marked(manifest, { labels: { by: as }, annotations: { by: as } });
+    await (as === "argocd-controller"
+      ? admin().create(installed, { as })
+      : admin().apply(installed, { as }));
+    const object = await OperatedObject.open({ whenDone, namespace }, manifest);
+    const entries = listAt(await object.live(), "metadata", "managedFields");
+    expect(entries.map((each) => textAt(each, "manager"))).toEqual(["lockstep"]);
+  });
 });

@@ -4,6 +4,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { OperatedObject, serveKind } from "../../../support/drift/operated-object.ts";
 import { deployment, marked } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 
 const SECRET = { apiVersion: "v1", kind: "Secret", metadata: { name: "keys" } };
 const POOL = { cidr: "172.16.0.0/13", encapsulation: "VXLAN" };
@@ -74,7 +75,7 @@ const REPORTS = [
 ];
 
 describeReal("Harmful reverts from public bug reports", () => {
-  test.concurrent.for(REPORTS)(
+  test.concurrent.for(sampleRows(REPORTS, ({ git }) => git.kind !== "Secret"))(
     "what $manager wrote survives a pass and a commit",
     async (report, { onTestFinished: whenDone }) => {
       const { git, manager, written, next } = report;

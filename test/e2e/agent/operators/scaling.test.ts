@@ -3,6 +3,7 @@ import { type JsonObject, objectAt, valueAt } from "../../../../src/core/model/o
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import { OperatedObject, serveKind } from "../../../support/drift/operated-object.ts";
 import { autoscaler, scale } from "../../../support/drift/unmanaged-path-fixture.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 
 const OPERATOR = "elastic-operator";
 const VERSION = "9.1.0";
@@ -76,7 +77,9 @@ describeReal("Operators that scale and rewrite custom resources", () => {
     }),
   );
 
-  test.concurrent.for(["in Git", "only in the cluster"])(
+  test.concurrent.for(
+    sampleRows(["in Git", "only in the cluster"], (where) => where === "only in the cluster"),
+  )(
     "an ElasticsearchAutoscaler %s keeps what it governs, and Git the rest of the list",
     async (where, { onTestFinished: whenDone }) => {
       const namespace = await freshNamespace();

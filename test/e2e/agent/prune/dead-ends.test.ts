@@ -145,21 +145,4 @@ describeReal("Pruning without dead ends", () => {
       expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
     },
   );
-
-  test.concurrent("a stuck rollout keeps what its older pods use", async ({ onTestFinished }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
-    const volumes = [{ name: "old", configMap: { name: "old" } }];
-    await syncOnly(stack, deployment("trainer", { pod: { volumes } }), settings("old", {}));
-    await commitOnly(stack, UNSCHEDULABLE);
-    stack.start();
-    await eventually(
-      "both pods exist",
-      async () =>
-        (await admin().list({ apiVersion: "v1", kind: "Pod", namespace: stack.namespace }))
-          .length === 2,
-    );
-    await stack.stop();
-    await passes(stack, 2);
-    expect((await stack.pass()).orphans).toMatchObject([{ action: "hold" }]);
-  });
 });

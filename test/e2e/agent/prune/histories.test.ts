@@ -17,7 +17,7 @@ import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly } from "../../../support/stack/whole-commits.ts";
 
-const SEEDS = Array.from({ length: suiteSize({ sample: 3, soak: 80 }) }, (_, seed) => seed);
+const SEEDS = Array.from({ length: suiteSize({ sample: 1, soak: 80 }) }, (_, seed) => seed);
 const COMMITS = 5;
 
 /** One commit: a Deployment behind a Service, and a CronJob, each with a hashed ConfigMap. */

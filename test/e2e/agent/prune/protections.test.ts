@@ -14,6 +14,7 @@ import {
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -183,14 +184,17 @@ describeReal("Progressive delivery", () => {
     expect(orphans).toMatchObject([{ reason }, { reason }]);
   });
 
-  test.each([80, 9898])("Flagger may give its Service the Canary's port %i", async (port) => {
-    const object = await OperatedObject.open(
-      {},
-      service("web", { ports: [{ name: "http", port: 80, targetPort: 8080 }] }),
-    );
-    const ports = [{ name: "http", protocol: "TCP", port, targetPort: 9898 }];
-    await object.patch("flagger", { spec: { ports, selector: { app: "web-primary" } } });
-    expect.soft((await object.reconcile()).inSync).toBe(true);
-    expect(objectAt(await object.live(), "spec")).toMatchObject({ ports });
-  });
+  test.each(sampleRows([80, 9898], (port) => port === 9898))(
+    "Flagger may give its Service the Canary's port %i",
+    async (port) => {
+      const object = await OperatedObject.open(
+        {},
+        service("web", { ports: [{ name: "http", port: 80, targetPort: 8080 }] }),
+      );
+      const ports = [{ name: "http", protocol: "TCP", port, targetPort: 9898 }];
+      await object.patch("flagger", { spec: { ports, selector: { app: "web-primary" } } });
+      expect.soft((await object.reconcile()).inSync).toBe(true);
+      expect(objectAt(await object.live(), "spec")).toMatchObject({ ports });
+    },
+  );
 });

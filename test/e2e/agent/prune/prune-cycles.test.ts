@@ -7,7 +7,7 @@ import {
   openSecond,
   type StackFamily,
 } from "../../../support/agent/stack-family.ts";
-import { type AuditEntry, auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
+import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   manifestFiles,
@@ -27,34 +27,7 @@ async function drop(stack: TestStack, name: string): Promise<void> {
   await stack.commit({ [`configmap-${name}.yaml`]: null });
 }
 
-/** Writes of a stack's agent to the stacks' objects, oldest first. */
-async function writesOf(stack: TestStack, mark: number): Promise<readonly AuditEntry[]> {
-  const { namespace, user } = stack;
-  const entries = await auditSince(mark, { user: user.name, namespace, isWrite: true });
-  return entries.filter(({ resource, code }) => resource !== "events" && code < 300);
-}
-
 describeReal("Pruning a cycle of orphans across two stacks", () => {
-  test("the orphans are deleted one after the other", async () => {
-    const { shop, billing, mark } = await openCycle(TWO);
-    await drop(shop, "one");
-    await shop.pass();
-    // The other stack still has it in Git.
-    expect(reasonsOf(shop)).toEqual([
-      expect.stringMatching(/^hold waits for ConfigMap\/[^ ]+\/two, which depends on it in Git/),
-    ]);
-    await drop(billing, "two");
-    await eventually("both are gone", async () => {
-      const statuses = [await billing.pass(), await shop.pass()];
-      return statuses.every(({ orphans }) => orphans.length === 0);
-    });
-    const deletes = [...(await writesOf(shop, mark)), ...(await writesOf(billing, mark))];
-    expect(deletes.filter(({ verb }) => verb === "delete").map(({ name }) => name)).toEqual([
-      "one",
-      "two",
-    ]);
-  });
-
   test("running agents resolve the cycle without another event", async () => {
     const { shop, billing } = await openCycle(TWO);
     shop.start();

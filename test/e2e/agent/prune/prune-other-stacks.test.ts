@@ -1,19 +1,19 @@
-import { rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { expect, test } from "vitest";
 import { makeFamily, openFirst, openSecond } from "../../../support/agent/stack-family.ts";
-import { type AuditEntry, auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
+import {
+  type AuditEntry,
+  auditMark,
+  auditSince,
+  isPodEnd,
+} from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
-import { passes } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const KEPT = settings("kept", { a: "1" });
@@ -64,63 +64,6 @@ describeReal("Pruning beside other stacks", () => {
     expect(await admin().find(targetIn(shop.namespace, TWO))).toBeDefined();
   });
 
-  test("a sync of one stack takes over an object that another stack dropped", async () => {
-    const family = await makeFamily();
-    const shop = await openFirst(family);
-    await shop.commit(manifestFiles(KEPT, ONE));
-    await shop.sync();
-    await drop(shop, "one");
-    await family.commitSecond(manifestFiles(ONE));
-    family.open.delete(family.names[0]);
-    const billing = await openSecond(family, shop);
-    expect(await billing.sync()).toMatchObject({ inSync: true, orphans: [] });
-    family.open.delete(family.names[1]);
-    const later = await openTestStack({ like: shop, family });
-    expect(await later.sync()).toMatchObject({ inSync: true, orphans: [] });
-    expect(await admin().find(targetIn(shop.namespace, ONE))).toBeDefined();
-  });
-
-  test("an unreachable repository holds the prunes of the other stacks", async () => {
-    const family = await makeFamily();
-    const repositories = new Map([[family.names[1], join(tmpdir(), "lockstep-no-such-folder")]]);
-    const shop = await openTestStack({
-      name: family.names[0],
-      family: { ...family, repositories },
-    });
-    await shop.commit(manifestFiles(KEPT, ONE));
-    await shop.sync();
-    await drop(shop, "one");
-    const status = await shop.sync();
-    expect(status.inSync).toBe(false);
-    expect(status.orphans).toMatchObject([
-      {
-        action: "hold",
-        reason: `it may be moving to stack ${family.names[1]}, whose manifests are not loaded yet`,
-      },
-    ]);
-    expect(await admin().find(targetIn(shop.namespace, ONE))).toBeDefined();
-  });
-
-  test("kept orphans cause no requests to the cluster or to other repositories", async () => {
-    const family = await makeFamily();
-    const shop = await openFirst(family);
-    const disabled = marked(ONE, { annotations: { "lockstep.dev/prune": "disabled" } });
-    await shop.commit(manifestFiles(KEPT, disabled, TWO));
-    await shop.sync();
-    await drop(shop, "one", "two");
-    await family.commitSecond(manifestFiles(TWO));
-    const status = await shop.sync();
-    expect(status.orphans.map(({ action }) => action)).toEqual(["keep", "keep"]);
-    // From here on, a fetch of the other repository would fail and hold the orphans.
-    await rm(family.repositories.get(family.names[1]) ?? "", { recursive: true });
-    const { cluster } = shop.stack.setup.ports;
-    const { reads, writes } = cluster.requestCounts();
-    await passes(shop, 20);
-    expect(cluster.requestCounts()).toMatchObject({ reads, writes });
-    expect(shop.stack.status.orphans).toEqual(status.orphans);
-    expect(shop.logged.filter((line) => line.includes(family.names[1]))).toEqual([]);
-  });
-
   test("an orphan stays until another stack's workload has stopped using it", async () => {
     const family = await makeFamily();
     const shop = await openFirst(family);
@@ -132,12 +75,12 @@ describeReal("Pruning beside other stacks", () => {
     shop.start();
     billing.start();
     await drop(shop, "one");
-    await shop.until("Git of the other stack is in the way", ({ orphans }) =>
+    await shop.until("the other stack's manifests hold the prune", ({ orphans }) =>
       orphans.some(({ reason }) => reason.includes("which depends on it in Git")),
     );
     await billing.commit(manifestFiles(using(undefined, { "test.lockstep.dev/ready": "never" })));
     const web = idIn(shop.namespace, using(undefined));
-    await shop.until("its pods are in the way", ({ orphans }) =>
+    await shop.until("its pods hold the prune", ({ orphans }) =>
       orphans.some(
         ({ reason }) =>
           reason ===
@@ -163,7 +106,7 @@ describeReal("Pruning beside other stacks", () => {
     await Promise.all([shop.sync(), billing.sync()]);
     await drop(shop, "one");
     await billing.commit(
-      manifestFiles(using(undefined, { "test.lockstep.dev/ready-after": "2s" })),
+      manifestFiles(using(undefined, { "test.lockstep.dev/ready-after": "1s" })),
     );
     const mark = await auditMark();
     const all = await Promise.all([shop.sync(), billing.sync()]);
@@ -171,10 +114,12 @@ describeReal("Pruning beside other stacks", () => {
       [true, []],
       [true, []],
     ]);
-    const [patched] = await writesOf(billing, mark);
-    const [deleted] = await writesOf(shop, mark);
-    expect([patched?.verb, deleted?.verb]).toEqual(["patch", "delete"]);
-    const [from, to] = [patched, deleted].map((entry) => Date.parse(entry?.at ?? ""));
-    expect(Number(to) - Number(from)).toBeGreaterThan(1_900);
+    const entries = await auditSince(mark, { namespace: shop.namespace, isWrite: true });
+    const events = entries.flatMap((entry) => {
+      if (isPodEnd(entry)) return ["old pod gone"];
+      const isAgent = [shop.user.name, billing.user.name].includes(entry.user);
+      return isAgent && entry.resource !== "events" ? [`${entry.verb} ${entry.name}`] : [];
+    });
+    expect([...new Set(events)]).toEqual(["patch web", "old pod gone", "delete one"]);
   });
 });

@@ -38,28 +38,19 @@ async function deletesSince(stack: TestStack, mark: number): Promise<readonly st
 }
 
 describeReal("Pruning in a renamed stack", () => {
-  test("objects dropped before or with the rename are pruned under the new name", async () => {
+  test("dropped objects are pruned under the new name, and the others are relabelled in place", async () => {
     const before = await open();
+    const keptUid = uidOf(await admin().get(targetIn(before.namespace, KEPT)));
     await before.commit({ "deployment-database.yaml": null, "deployment-web.yaml": null });
     const mark = await auditMark();
     const after = await renamed(before);
     expect(await after.sync()).toMatchObject({ inSync: true, orphans: [] });
     expect(await deletesSince(after, mark)).toEqual(["web", "database", `lockstep-${before.name}`]);
     expect(after.stack.state.current?.content.scope.kinds).toEqual(["ConfigMap"]);
-  });
-
-  test("the stack keeps its objects and its state", async () => {
-    const before = await open();
-    const live = await admin().get(targetIn(before.namespace, KEPT));
-    const mark = await auditMark();
-    const after = await renamed(before);
-    const status = await after.sync();
-    expect([status.inSync, status.orphans]).toEqual([true, []]);
-    const moved = await admin().get(targetIn(before.namespace, KEPT));
-    expect([uidOf(moved), textAt(moved, "metadata", "labels", "lockstep.dev/stack")]).toEqual([
-      uidOf(live),
+    const kept = await admin().get(targetIn(before.namespace, KEPT));
+    expect([uidOf(kept), textAt(kept, "metadata", "labels", "lockstep.dev/stack")]).toEqual([
+      keptUid,
       after.name,
     ]);
-    expect(await deletesSince(after, mark)).toEqual([`lockstep-${before.name}`]);
   });
 });

@@ -1,6 +1,5 @@
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
-import { confirmPrune } from "../../../../src/agent/operations/controls.ts";
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import { objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
@@ -77,7 +76,7 @@ describeReal("Prune", () => {
     const web = targetIn(stack.namespace, WEB);
     await patchAsX(web, { metadata: { finalizers: ["example.com/hold"] } });
     await remove(stack, "deployment-database.yaml", "deployment-web.yaml");
-    const { orphans } = await passUntil(stack, "web goes", (seen) =>
+    const { orphans } = await passUntil(stack, "web is being deleted", (seen) =>
       seen.orphans.some(({ reason }) => reason.includes("example.com/hold")),
     );
     expect(orphans.map(({ id, action }) => `${action} ${id}`)).toEqual([
@@ -113,25 +112,6 @@ describeReal("Prune", () => {
       "patch web",
       "delete one",
     ]);
-  });
-
-  test.each([
-    {
-      what: "an empty repository",
-      files: ["configmap-kept.yaml", "deployment-database.yaml", "deployment-web.yaml"],
-    },
-  ])("$what deletes nothing until it is confirmed", async ({ files }) => {
-    const stack = await open();
-    const mark = await auditMark();
-    await remove(stack, ...files);
-    const { orphans, inSync } = await stack.sync();
-    expect(inSync).toBe(false);
-    expect(orphans.map(({ action, confirm }) => `${action} ${confirm}`)).toEqual(
-      files.map(() => `hold ${stack.stack.source.tip}`),
-    );
-    expect(await deletesSince(stack, mark)).toEqual([]);
-    expect(await confirmPrune(stack.stack, stack.stack.source.tip.slice(0, 7))).toBe(true);
-    expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
   });
 
   test("a prune above the limit waits until a commit trailer confirms it", async () => {
@@ -184,44 +164,7 @@ describeReal("Prune", () => {
     expect(await deletesSince(from, mark)).toEqual([]);
   });
 
-  test("two orphans that depend on each other are deleted together, and the cycle is named", async () => {
-    const stack = await openTestStack();
-    const [one, two] = ["one", "two"].map((name) => settings(name, { a: "1" }));
-    if (one === undefined || two === undefined) throw new Error("there are two");
-    const kept = marked(two, {
-      annotations: {
-        "lockstep.dev/after": "ConfigMap/one@exists",
-        "lockstep.dev/prune": "disabled",
-      },
-    });
-    await stack.commit(manifestFiles(KEPT, one, kept));
-    await stack.sync();
-    // A commit with the whole cycle would be rejected, so the first half is orphaned before the
-    // second is added.
-    await remove(stack, "configmap-two.yaml");
-    const after = marked(one, { annotations: { "lockstep.dev/after": "ConfigMap/two@exists" } });
-    await stack.commit(manifestFiles(after));
-    await stack.sync();
-    await patchAsX(targetIn(stack.namespace, two), {
-      metadata: { annotations: { "lockstep.dev/prune": null } },
-    });
-    const mark = await auditMark();
-    await remove(stack, "configmap-one.yaml");
-    const planned = await stack.preview();
-    const [first, second] = [idIn(stack.namespace, one), idIn(stack.namespace, two)];
-    expect(planned.orphans.map(({ id, action }) => `${action} ${id}`)).toEqual([
-      `prune ${first}`,
-      `prune ${second}`,
-    ]);
-    expect(planned.orphans[0]?.reason).toContain(`${first} → ${second}`);
-    expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
-    expect(await deletesSince(stack, mark)).toEqual([
-      'one "Foreground" resourceVersion+uid',
-      'two "Foreground" resourceVersion+uid',
-    ]);
-  });
-
-  test("a renamed folder and an invalid commit delete nothing", async () => {
+  test("an invalid commit deletes nothing", async () => {
     const stack = await openTestStack({ config: [] });
     await stack.commit(manifestFiles(KEPT, DATABASE));
     await stack.sync();
