@@ -28,18 +28,18 @@ test("Secrets that change within the window cause one rollout", async () => {
   expect(stack.rollouts()).toBe(1);
 });
 
-describe("a Secret that changes during a rollout", () => {
-  async function changeDuringRollout(duringRollout: string): Promise<FakeRestartStack> {
-    const stack = await openRestartStack([
-      `secrets: { window: 0s, duringRollout: ${duringRollout} }`,
-      "gates: { progressDeadline: 1m }",
-    ]);
-    stack.arePodsStuck = true;
-    await stack.changeSecret("db", "two");
-    await stack.changeSecret("db", "three");
-    return stack;
-  }
+async function changeDuringRollout(duringRollout: string): Promise<FakeRestartStack> {
+  const stack = await openRestartStack([
+    `secrets: { window: 0s, duringRollout: ${duringRollout} }`,
+    "gates: { progressDeadline: 1m }",
+  ]);
+  stack.arePodsStuck = true;
+  await stack.changeSecret("db", "two");
+  await stack.changeSecret("db", "three");
+  return stack;
+}
 
+describe("a Secret that changes during a rollout", () => {
   test("with duringRollout: restart, the pods restart at once", async () => {
     const stack = await changeDuringRollout("restart");
     expect([stack.rollouts(), stack.condition("RestartDue")]).toEqual([2, ""]);
@@ -112,18 +112,18 @@ describe("rollAtOnce: 1", () => {
   });
 });
 
-describe("a Secret that keeps changing, with a budget of 3 restarts", () => {
-  /** Restarts `web` three times, and then changes its Secret once more. */
-  async function exceedBudget(manifests = [WEB]): Promise<FakeRestartStack> {
-    const config = ["secrets: { window: 0s, budget: 3 }", "fights: { window: 10m }"];
-    const stack = await openRestartStack(config, []);
-    stack.putSecret("other", "one");
-    await stack.commit(...manifests);
-    for (const content of ["1", "2", "3", "4"]) await stack.changeSecret("db", content);
-    expect(stack.rollouts()).toBe(3);
-    return stack;
-  }
+/** Restarts `web` three times, and then changes its Secret once more. */
+async function exceedBudget(manifests = [WEB]): Promise<FakeRestartStack> {
+  const config = ["secrets: { window: 0s, budget: 3 }", "fights: { window: 10m }"];
+  const stack = await openRestartStack(config, []);
+  stack.putSecret("other", "one");
+  await stack.commit(...manifests);
+  for (const content of ["1", "2", "3", "4"]) await stack.changeSecret("db", content);
+  expect(stack.rollouts()).toBe(3);
+  return stack;
+}
 
+describe("a Secret that keeps changing, with a budget of 3 restarts", () => {
   test("further restarts are rate-limited and reported, and the latest content arrives", async () => {
     const stack = await exceedBudget();
     expect(stack.condition("RestartsSlowed")).toMatch(
