@@ -114,7 +114,10 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     renamedFrom: options.renamedFrom ?? [],
     siblings: siblingsOf(options.family, location),
     family: options.family?.open ?? new StackRegistry(),
-    wrapCluster: options.wrapCluster ?? ((cluster) => cluster),
+    wrapCluster(cluster) {
+      if (options.name === undefined && options.like === undefined) skipFirstMemberSearch(cluster);
+      return options.wrapCluster?.(cluster) ?? cluster;
+    },
     log: recordingLog(logged),
   });
   let running: { readonly end: AbortController; readonly loop: Promise<void> } | undefined;
@@ -176,6 +179,20 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     object: (id) => stack.status.objects.find((each) => each.id === id),
     until: async (what, check) =>
       eventually(what, () => (check(stack.status) === true ? stack.status : undefined)),
+  };
+}
+
+/**
+ * A new stack lists every kind in search of its members, which would be most of a test's requests. A
+ * stack with a random name has none, unless it was renamed. Restarted stacks and the CLI do search.
+ */
+function skipFirstMemberSearch(cluster: ClusterPort): void {
+  const search = cluster.findKindsOf.bind(cluster);
+  cluster.findKindsOf = async (labelSelector, ...scope) => {
+    cluster.findKindsOf = search;
+    const hasEarlierNames = labelSelector.includes(" in ");
+    if (hasEarlierNames) return search(labelSelector, ...scope);
+    return { kinds: [], unknown: [], unanswered: [] };
   };
 }
 
