@@ -23,23 +23,30 @@ export interface StateResults {
 
 /** How often a state is tried when another client writes between plan and pass. */
 const TRIES_MAX = 4;
-const STATES = suiteSize({ sample: 20, soak: 200 });
-/** States in one test. */
+const SOAK_STATES = 200;
+/** States in one soak test. */
 const CHUNK = 10;
+/** The seeds of the default run. Together they plan every kind of write. */
+const SAMPLE = "9-14";
 
-/** The seeds of the tests; with `PREVIEW_SEED=17` or `PREVIEW_SEED=200-399` only those. */
+/** `PREVIEW_SEED=17` or `PREVIEW_SEED=200-399` overrides the default seeds. */
+// oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
+export const CHOSEN_SEEDS = process.env["PREVIEW_SEED"];
+
+/** The seeds to run, one range for each test. */
 export function stateRanges(): readonly StateRange[] {
-  // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
-  const only = process.env["PREVIEW_SEED"];
-  if (only !== undefined) {
-    const [first = Number.NaN, last = first] = only.split("-").map(Number);
-    if (!(first <= last)) throw new Error("PREVIEW_SEED is neither a number nor a range");
-    return [{ seeds: only, first, last }];
-  }
-  return Array.from({ length: STATES / CHUNK }, (_, index) => {
-    const [first, last] = [index * CHUNK, (index + 1) * CHUNK - 1];
-    return { seeds: `${first}-${last}`, first, last };
-  });
+  if (CHOSEN_SEEDS !== undefined) return [parseRange(CHOSEN_SEEDS)];
+  const soak = Array.from(
+    { length: SOAK_STATES / CHUNK },
+    (_, index) => `${index * CHUNK}-${(index + 1) * CHUNK - 1}`,
+  );
+  return suiteSize({ sample: [SAMPLE], soak }).map((seeds) => parseRange(seeds));
+}
+
+function parseRange(seeds: string): StateRange {
+  const [first = Number.NaN, last = first] = seeds.split("-").map(Number);
+  if (!(first <= last)) throw new Error("PREVIEW_SEED is neither a number nor a range");
+  return { seeds, first, last };
 }
 
 /** Runs the states of these seeds, one at a time for each user. */

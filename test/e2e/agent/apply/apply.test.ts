@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { listAt, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
+import { listAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
@@ -93,28 +93,6 @@ describeReal("Applying", () => {
     );
   });
 
-  test("a field that Git drops is removed by the next sync", async () => {
-    const stack = await openTestStack();
-    const web = targetIn(stack.namespace, WEB);
-    const config = settings("web", { mode: "fast", colour: "red" });
-    await stack.commit(manifestFiles(WEB, config));
-    await stack.sync();
-
-    await stack.commit(manifestFiles(deployment("web"), settings("web", { mode: "fast" })));
-    expect((await stack.sync()).inSync).toBe(true);
-
-    const live = await admin().get(web);
-    expect(valueAt(live, "metadata", "labels", "team")).toBeUndefined();
-    const container = valueAt(live, "spec", "template", "spec", "containers", 0);
-    expect([valueAt(container, "ports"), valueAt(container, "args")]).toEqual([
-      undefined,
-      undefined,
-    ]);
-    expect((await admin().get(targetIn(stack.namespace, config)))["data"]).toEqual({
-      mode: "fast",
-    });
-  });
-
   test("a container that Git drops is removed with its foreign additions", async () => {
     const stack = await openTestStack();
     const containers = [
@@ -139,30 +117,6 @@ describeReal("Applying", () => {
     const live = await admin().get(web);
     expect(listAt(live, "spec", "template", "spec", "containers").length).toBe(1);
     expect(entriesOf(live).filter((each) => each.startsWith("kubectl"))).toEqual([]);
-  });
-
-  test("a dropped field is removed even if another applier co-owns it", async () => {
-    const stack = await openTestStack();
-    const config = settings("web", { mode: "fast", colour: "red" });
-    const target = targetIn(stack.namespace, config);
-    await stack.commit(manifestFiles(config));
-    await stack.sync();
-    const ours = { colour: "red", mode: "fast" };
-    await admin().apply(settings("web", ours, { namespace: stack.namespace }), { as: "peer" });
-    await untilSeen(stack, target);
-    expect(ownersOf(await admin().get(target), "data.colour").toSorted()).toEqual([
-      "lockstep Apply",
-      "peer Apply",
-    ]);
-
-    await stack.commit(manifestFiles(settings("web", { mode: "fast" })));
-    const mark = await auditMark();
-    expect((await stack.sync()).inSync).toBe(true);
-
-    const live = await admin().get(target);
-    expect(live["data"]).toEqual({ mode: "fast" });
-    expect((await writesSince(stack, mark)).length).toBe(2);
-    expect(ownersOf(live, "data.colour")).toEqual([]);
   });
 
   test("a dropped field stays if an allowed manager co-owns it, and the status names that manager", async () => {

@@ -3,6 +3,7 @@ import { type JsonObject, textAt } from "../../../../src/core/model/object/json.
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, service, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { openTestStack, type TestStack, type WhenDone } from "../../../support/stack/test-stack.ts";
 import { commitOnly, syncOnly } from "../../../support/stack/whole-commits.ts";
 
@@ -66,11 +67,16 @@ function deadlocksOf({ objects }: StackStatus): readonly string[] {
 }
 
 describeReal("A webhook that is down and intercepts its own backend", () => {
-  test.concurrent.for([
-    { what: "an exemption", type: "Validating", repair: EXEMPT },
-    { what: "other rules", type: "Mutating", repair: rulesFor("", "secrets", "CREATE") },
-    { what: "failurePolicy: Ignore", type: "Validating", repair: { failurePolicy: "Ignore" } },
-  ])("one sync applies $what and the repair", async ({ type, repair }, { onTestFinished }) => {
+  test.concurrent.for(
+    sampleRows(
+      [
+        { what: "an exemption", type: "Validating", repair: EXEMPT },
+        { what: "other rules", type: "Mutating", repair: rulesFor("", "secrets", "CREATE") },
+        { what: "failurePolicy: Ignore", type: "Validating", repair: { failurePolicy: "Ignore" } },
+      ],
+      ({ what }) => what === "an exemption",
+    ),
+  )("one sync applies $what and the repair", async ({ type, repair }, { onTestFinished }) => {
     const stack = await openBroken(onTestFinished, {}, type);
     await syncOnly(stack, SERVICE, backend("2.0.0"), webhook(stack, repair, type));
     expect(await imageOf(stack)).toBe("policy:2.0.0");

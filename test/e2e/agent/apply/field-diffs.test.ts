@@ -20,7 +20,7 @@ import { suiteSize } from "../../../support/runner/soak.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 const SEEDS = Array.from({ length: suiteSize({ sample: 1, soak: 20 }) }, (_, seed) => seed);
-const ROUNDS = 5;
+const ROUNDS = suiteSize({ sample: 2, soak: 5 });
 
 function drawMap(dice: Random): Record<string, string> {
   return Object.fromEntries(

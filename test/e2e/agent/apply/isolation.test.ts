@@ -24,84 +24,91 @@ const FAILING: readonly {
   readonly what: string;
   readonly before: JsonObject | undefined;
   readonly after: JsonObject;
-  readonly seen: RegExp;
+  readonly expectedState: RegExp;
 }[] = [
   {
-    what: "is refused by a policy at each write",
-    before: settings("bad", { version: "1" }),
-    after: settings("bad", { version: "2", forbidden: "1" }),
-    seen: /^refused invalid: .*failed expression/,
+    what: "rejected by a policy",
+    before: settings("denied", { version: "1" }),
+    after: settings("denied", { version: "2", forbidden: "1" }),
+    expectedState: /^refused invalid: .*failed expression/,
   },
   {
-    what: "is of a kind that the cluster does not serve",
+    what: "of an unserved kind",
     before: undefined,
     after: { apiVersion: "test.lockstep.dev/v1", kind: "Nothing", metadata: { name: "bad" } },
-    seen: /^held NotServed$/,
+    expectedState: /^held NotServed$/,
   },
   {
-    what: "contradicts itself",
+    what: "with an invalid reference",
     before: undefined,
     after: elasticObject("Kibana", { name: "bad" }, { elasticsearchRef: { serviceName: "x" } }),
-    seen: /^refused refused-component: .*serviceName is set without name/,
+    expectedState: /^refused refused-component: .*serviceName is set without name/,
   },
   {
-    what: "never gets ready",
+    what: "never ready",
     before: deployment("bad"),
     after: deployment("bad", {
       pod: { containers: [{ name: "web", image: "web:broken-2.0.0" }] },
     }),
-    seen: /^stalled ImagePullBackOff$/,
+    expectedState: /^stalled ImagePullBackOff$/,
   },
   {
-    what: "waits for what never comes",
-    before: settings("bad", { version: "1" }),
+    what: "waiting for a missing object",
+    before: settings("waiting", { version: "1" }),
     after: settings(
-      "bad",
+      "waiting",
       { version: "2" },
       { annotations: { "lockstep.dev/after": "ConfigMap/nowhere" } },
     ),
-    seen: /^held TargetNotFound$/,
+    expectedState: /^held TargetNotFound$/,
   },
 ];
 
-describeReal(`One permanently failing object among ${COUNT}`, () => {
-  test.each(FAILING.map((row) => [row.what, row] as const))(
-    "if it %s, the others are still applied and their drift is reverted",
-    async (_, { before, after, seen }) => {
-      const stack = await openTestStack({ config: ["prune: { enabled: false }"] });
-      const { namespace } = stack;
-      const first = before === undefined ? [] : [before];
-      await stack.commit(manifestFiles(...others("1"), ...first));
-      await passUntil(stack, "all is in sync", (status) => status.inSync);
-      await denyForbiddenSettings(namespace);
+describeReal(`Permanently failing objects among ${COUNT}`, () => {
+  test("the other objects are still applied, and their drift is reverted", async () => {
+    const stack = await openTestStack({ config: ["prune: { enabled: false }"] });
+    const { namespace } = stack;
+    await stack.commit(
+      manifestFiles(
+        ...others("1"),
+        ...FAILING.map(({ before }) => before).filter((each) => each !== undefined),
+      ),
+    );
+    await passUntil(stack, "the stack is in sync", (status) => status.inSync);
+    await denyForbiddenSettings(namespace);
+    // One in ten objects has drift before the commit.
+    await edit(
+      stack,
+      NAMES.filter((_name, index) => index % 10 === 0),
+    );
 
-      // One in ten objects has drift before the commit.
-      await edit(
-        stack,
-        NAMES.filter((_name, index) => index % 10 === 0),
-      );
-      await stack.commit(manifestFiles(...others("2"), after));
-      const id = idIn(namespace, after);
-      await passUntil(stack, "it has failed", () => seen.test(stateOf(stack, id)));
-      await passes(stack, 3);
-      const stored = await dataByName(namespace);
-      expect(NAMES.filter((name) => stored.get(name) !== VERSION_2)).toEqual([]);
+    await stack.commit(manifestFiles(...others("2"), ...FAILING.map(({ after }) => after)));
+    await passUntil(stack, "each failure is reported", () =>
+      FAILING.every(({ after, expectedState }) =>
+        expectedState.test(stateOf(stack, idIn(namespace, after))),
+      ),
+    );
+    await passes(stack, 3);
+    const stored = await dataByName(namespace);
+    expect(NAMES.filter((name) => stored.get(name) !== VERSION_2)).toEqual([]);
 
-      // The failing object is reverted to its last applied version, if it has one.
-      const own = before?.["kind"] === "ConfigMap" ? ["bad"] : [];
-      await edit(stack, ["settings-7", "settings-17", "settings-37", ...own]);
-      await passes(stack, 3);
-      const later = await dataByName(namespace);
-      expect(NAMES.filter((name) => later.get(name) !== VERSION_2)).toEqual([]);
-      expect(own.map((name) => later.get(name))).toEqual(own.map(() => '{"version":"1"}'));
-      expect(stateOf(stack, id)).toMatch(seen);
-      expect(stack.stack.status.inSync).toBe(false);
-      const reverted = stack.stack.status.drift.filter((each) => each.action === "reverted");
-      expect(reverted.length).toBe(COUNT / 10 + 3 + own.length);
-    },
-  );
+    // A failing object is reverted to its last applied version.
+    const editedNames = ["settings-7", "settings-17", "settings-37", "denied", "waiting"];
+    await edit(stack, editedNames);
+    await passes(stack, 3);
+    const later = await dataByName(namespace);
+    expect(NAMES.filter((name) => later.get(name) !== VERSION_2)).toEqual([]);
+    expect([later.get("denied"), later.get("waiting")]).toEqual([VERSION_1, VERSION_1]);
+    for (const { what, after, expectedState } of FAILING) {
+      expect.soft(stateOf(stack, idIn(namespace, after)), what).toMatch(expectedState);
+    }
+    expect(stack.stack.status.inSync).toBe(false);
+    const reverted = stack.stack.status.drift.filter((each) => each.action === "reverted");
+    expect(reverted.length).toBe(COUNT / 10 + editedNames.length);
+  });
 });
 
+const VERSION_1 = '{"version":"1"}';
 const VERSION_2 = '{"version":"2"}';
 
 function others(version: string): readonly JsonObject[] {

@@ -76,7 +76,7 @@ describeReal("Jobs", () => {
     await stack.commit(manifestFiles(job, AFTER));
     await passUntil(stack, "the Job runs", () => phaseOf(stack, job) === "ApplyingChanges");
     expect(await admin().find(targetIn(stack.namespace, AFTER))).toBeUndefined();
-    await passUntil(stack, "all is done", ({ inSync }) => inSync);
+    await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
     expect(await admin().find(targetIn(stack.namespace, AFTER))).toBeDefined();
 
     await untilGone(stack, job);
@@ -113,7 +113,7 @@ describeReal("Jobs", () => {
     await stack.commit(manifestFiles(job, AFTER));
     await stack.pass();
     await untilGone(stack, job);
-    await passUntil(stack, "all is done", ({ inSync }) => inSync);
+    await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
     await passes(stack, 3);
     expect([phaseOf(stack, job), stack.stack.status.drift]).toEqual(["Done", []]);
     expect(await writesOfJob(stack, mark)).toEqual(["patch 201"]);
@@ -131,7 +131,7 @@ describeReal("Jobs", () => {
       "Stalled",
       "DelayingChanges",
     ]);
-    await eventually("the server says that it failed", async () => {
+    await eventually("the Job has failed", async () => {
       const live = await admin().get(targetIn(stack.namespace, job));
       return conditionStatus(live, "Failed") === "True";
     });

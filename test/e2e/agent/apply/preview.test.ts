@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from "vitest";
 import { describeReal, type TestUser, takeUser } from "../../../support/cluster/real-cluster.ts";
-import { runStates, stateRanges } from "../../../support/random-states/state-runs.ts";
+import { CHOSEN_SEEDS, runStates, stateRanges } from "../../../support/random-states/state-runs.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 
 /** The number of states that run concurrently, each with its own agent. */
@@ -29,7 +29,7 @@ describeReal("Preview", () => {
     },
   );
 
-  test.skipIf(stateRanges().length === 1)("the random states cover every kind of write", () => {
+  test.skipIf(CHOSEN_SEEDS !== undefined)("the random states cover every kind of write", () => {
     const least = suiteSize({ sample: 1, soak: 10 });
     const often = [...planned].filter(([, count]) => count >= least).map(([requests]) => requests);
     expect(often.toSorted()).toEqual(["apply", "create", "delete", "transfer, apply"]);

@@ -77,7 +77,7 @@ async function requestsSince(stack: TestStack, mark: number): Promise<readonly A
 async function settle(stack: TestStack): Promise<void> {
   const { agentNamespace: namespace, name } = stack;
   const parent = { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };
-  await eventually("a pass that asks nothing", async () => {
+  await eventually("a pass sends no request", async () => {
     const mark = await auditMark();
     await stack.pass();
     if ((await requestsSince(stack, mark)).length > 0) return false;
@@ -99,25 +99,14 @@ async function versionsOf(targets: readonly Target[]): Promise<readonly string[]
 }
 
 describeReal("Quiet when converged", () => {
-  test("twenty passes over empty lists, numbers, quantities and defaults write nothing", async () => {
+  test("passes over empty lists, numbers, quantities and defaults send no request, and a restart dry-runs only a Secret", async () => {
     const { stack, targets } = await openOddStack();
     await settle(stack);
     const before = await versionsOf(targets);
     const mark = await auditMark();
-
     await passes(stack, 20);
-
-    const writes = await auditSince(mark, { user: stack.user.name, isWrite: true });
-    expect(writes.map(briefEntry)).toEqual([]);
-    expect(await versionsOf(targets)).toEqual(before);
-  });
-
-  test("a converged pass makes no request, and a restart dry-runs only a Secret that has no key", async () => {
-    const { stack } = await openOddStack();
-    await settle(stack);
-    const mark = await auditMark();
-    await passes(stack, 5);
     expect((await requestsSince(stack, mark)).map(briefEntry)).toEqual([]);
+    expect(await versionsOf(targets)).toEqual(before);
 
     const restarted = await openTestStack({ like: stack });
     const start = await auditMark();

@@ -4,6 +4,7 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles, marked, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { ALLOWED, rolling, writesOf } from "../../../support/manifests/unchangeable.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
@@ -11,20 +12,25 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 const EVIL = { labels: { evil: "yes" } };
 
 describeReal("Immutable objects with foreign changes", () => {
-  test.each([
-    {
-      leave: "when recreation is not allowed",
-      marks: {},
-      writes: ["patch 200", "patch 200"],
-      inSync: false,
-    },
-    {
-      leave: "before the delete, when recreation is allowed",
-      marks: ALLOWED,
-      writes: ["patch 200", "patch 200", "delete 200", "patch 201"],
-      inSync: true,
-    },
-  ])("a foreign addition is reverted and attributed: $leave", async (row) => {
+  test.each(
+    sampleRows(
+      [
+        {
+          leave: "when recreation is not allowed",
+          marks: {},
+          writes: ["patch 200", "patch 200"],
+          inSync: false,
+        },
+        {
+          leave: "before the delete, when recreation is allowed",
+          marks: ALLOWED,
+          writes: ["patch 200", "patch 200", "delete 200", "patch 201"],
+          inSync: true,
+        },
+      ],
+      ({ inSync }) => inSync,
+    ),
+  )("a foreign addition is reverted and attributed: $leave", async (row) => {
     const stack = await openTestStack();
     const before = marked(rolling("web", "1.0.0"), row.marks);
     const labels = { app: "web", part: "front" };
@@ -69,7 +75,7 @@ describeReal("Immutable objects with foreign changes", () => {
     expect([uidOf(live), live["spec"]]).toEqual([uidOf(made), made["spec"]]);
 
     await admin().delete(target, { propagationPolicy: "Foreground" });
-    await passUntil(stack, "the new one is there", (status) => status.inSync);
+    await passUntil(stack, "the object is recreated", (status) => status.inSync);
     expect(uidOf(await admin().get(target))).not.toBe(uidOf(made));
   });
 });

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { startAgent } from "../../../support/cli/killable-agent.ts";
 import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { clearDeadAgent } from "../../../support/cluster/dead-agent.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   idIn,
@@ -41,6 +42,7 @@ describeReal("The order of recreation", () => {
       return (await writesOf(stack, mark, after)).includes("delete 200");
     });
     await first.kill();
+    await clearDeadAgent(stack);
     await eventually("it is gone", async () => (await admin().find(target)) === undefined, {
       timeoutMs: 20_000,
     });

@@ -20,6 +20,7 @@ import {
   statefulSet,
   writesOf,
 } from "../../../support/manifests/unchangeable.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
@@ -37,13 +38,13 @@ const RBAC = "rbac.authorization.k8s.io";
 
 const ROWS: readonly Row[] = [
   {
-    what: "a Service that gets no address any more",
+    what: "a Service that becomes headless",
     field: "spec.clusterIPs[0]",
     before: service("web"),
     after: service("web", { clusterIP: "None" }),
   },
   {
-    what: "a Service without an address that gets another type, and keeps its node port from then on",
+    what: "a headless Service that becomes NodePort",
     field: "spec.clusterIPs[0]",
     before: service("web", { clusterIP: "None" }),
     after: service("web", { type: "NodePort" }),
@@ -88,7 +89,7 @@ const ROWS: readonly Row[] = [
     after: immutable("Secret", "v1", { immutable: true, data: { key: "bmV3" } }),
   },
   {
-    what: "a Pod with one container more",
+    what: "a Pod with an added container",
     field: "spec.containers",
     before: immutable("Pod", "v1", { spec: { containers: [container("a")] } }),
     after: immutable("Pod", "v1", { spec: { containers: [container("a"), container("b")] } }),
@@ -104,7 +105,7 @@ function container(name: string): JsonObject {
 }
 
 describeReal("Immutable fields", () => {
-  test.each(ROWS)(
+  test.each(sampleRows(ROWS, ({ what }) => /becomes headless|other claims|Secret/.test(what)))(
     "$what stalls at $field, and is recreated once that is allowed",
     async ({ field, before, after }) => {
       const stack = await openTestStack();
@@ -217,7 +218,7 @@ describeReal("Immutable fields", () => {
     ];
     await stack.commit(manifestFiles(...before.map((each) => marked(each, ALLOWED))));
     await stack.pass();
-    await passUntil(stack, "all are there", ({ objects }) =>
+    await passUntil(stack, "all objects are applied", ({ objects }) =>
       objects.every(({ appliedRevision }) => appliedRevision !== ""),
     );
     const mark = await auditMark();

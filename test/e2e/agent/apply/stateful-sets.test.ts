@@ -83,7 +83,7 @@ describeReal("StatefulSets that need a manual step", () => {
 
     await followAdvice(stack);
     stack.start();
-    await stack.until("it is in sync", ({ inSync }) => inSync);
+    await stack.until("the stack is in sync", ({ inSync }) => inSync);
     const template = ["spec", "volumeClaimTemplates", 0, "spec", "resources", "requests"];
     expect(textAt(await findLive(stack, larger), ...template, "storage")).toBe("2Gi");
     expect(await podUids(stack)).toEqual(pods);
@@ -121,7 +121,7 @@ describeReal("StatefulSets that need a manual step", () => {
 
     await followAdvice(stack);
     stack.start();
-    await stack.until("it is in sync", ({ inSync }) => inSync);
+    await stack.until("the stack is in sync", ({ inSync }) => inSync);
   });
 
   test.concurrent("removing one that takes its claims along says that data is deleted", async ({

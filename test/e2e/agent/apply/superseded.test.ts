@@ -11,6 +11,7 @@ import {
   settings,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { blockersOf, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
@@ -37,7 +38,7 @@ const BAD: readonly {
     },
   },
   {
-    what: "a write that a policy refuses, which waits to be tried again",
+    what: "a rejected write that awaits its retry",
     tag: "1.0.0",
     forbidden: { forbidden: "1" },
     isSeen: (stack) => stack.stack.status.refusals.length === 1,
@@ -45,22 +46,29 @@ const BAD: readonly {
 ];
 
 describeReal("a push during a bad rollout", () => {
-  test.each(BAD.map((row) => [row.what, row] as const))(
+  test.each(
+    sampleRows(BAD, ({ forbidden }) => forbidden !== undefined).map(
+      (row) => [row.what, row] as const,
+    ),
+  )(
     "%s: the next commit is applied, and the bad one is not written after it",
     async (_, { tag, isNeverReady = false, forbidden = {}, isSeen }) => {
       const stack = await openTestStack();
       await denyForbiddenSettings(stack.namespace);
       await stack.commit(files("1.0.0", { data: {} }));
       stack.start();
-      await stack.until("all run", ({ inSync }) => inSync);
+      await stack.until("the stack is in sync", ({ inSync }) => inSync);
       await stack.commit(files("2.0.0", { tag, isNeverReady, data: forbidden }));
-      await stack.until("it goes wrong", () => isSeen(stack));
+      await stack.until("the failure is reported", () => isSeen(stack));
       const waiting = idOf(stack, "api");
       await stack.until("api waits", () => blockersOf(stack, waiting).length > 0);
 
       const mark = await auditMark();
       const good = await stack.commit(files("3.0.0", { data: {} }));
-      await stack.until("all run the next", (status) => status.inSync && status.revision === good);
+      await stack.until(
+        "the good commit is in sync",
+        (status) => status.inSync && status.revision === good,
+      );
       const sent = await writesSince(stack, mark);
       // The refused write may be retried until the agent has fetched the good commit.
       const sinceGood = sent.slice(sent.findIndex((entry) => revisionOf(entry) === good));
@@ -74,15 +82,18 @@ describeReal("a push during a bad rollout", () => {
     const stack = await openTestStack();
     await stack.commit(files("1.0.0", { data: {} }));
     stack.start();
-    await stack.until("all run", ({ inSync }) => inSync);
+    await stack.until("the stack is in sync", ({ inSync }) => inSync);
     await stack.commit(files("2.0.0", { tag: "broken-2.0.0", data: {} }));
     await stack.until("db stalls", () => stack.object(idOf(stack, "db"))?.phase === "Stalled");
     const mark = await auditMark();
     const back = await stack.commit(files("1.0.0", { data: {} }));
-    await stack.until("all is as before", (status) => status.inSync && status.revision === back);
+    await stack.until(
+      "the restored commit is in sync",
+      (status) => status.inSync && status.revision === back,
+    );
     const written = await writesSince(stack, mark);
     expect(new Set(written.map(revisionOf))).toEqual(new Set([back]));
-    await eventually("db runs what it ran", () => {
+    await eventually("db runs its earlier version", () => {
       const running = stack.object(idOf(stack, "db"))?.version.running;
       return running?.join() === "1.0.0";
     });

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { suspendStack } from "../../../../src/agent/operations/controls.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { conditionStatus } from "../../../../src/core/rollout/status-fields.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
@@ -8,7 +7,6 @@ import {
   helmHook,
   hookJob,
   runnerAccount,
-  syncWave,
 } from "../../../support/manifests/hook-manifests.ts";
 import {
   deployment,
@@ -17,6 +15,7 @@ import {
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
 import { HookStack } from "../../../support/stack/hook-stack.ts";
 
@@ -25,6 +24,7 @@ const MIGRATE = hookJob("migrate", PRE);
 const PAUSED = { spec: { suspend: true } };
 const RESUMED = { spec: { suspend: false } };
 const HELD = { inSync: false };
+/** Writes are listed as `+` for a create, `~` for an update and `-` for a delete. */
 const RERUN = ["-jobs/migrate", "+jobs/migrate", "~configmaps/app"];
 
 function app(version: number): JsonObject {
@@ -48,73 +48,29 @@ async function untilComplete(stack: HookStack, job: JsonObject): Promise<void> {
 }
 
 describeReal("hook order", () => {
-  test.concurrent("hooks for other occasions are named and never applied, and Skip prunes nothing", async (context) => {
+  test.concurrent.for(
+    sampleRows(
+      [
+        ["Argo CD", PRE, argoHook("PostSync")],
+        ["Helm", helmHook("pre-install"), helmHook("post-install")],
+      ] as const,
+      ([tool]) => tool === "Argo CD",
+    ),
+  )("%s: each phase waits until the one before has finished", async ([, pre, post], context) => {
     const stack = await HookStack.open(context);
-    await stack.commit(
-      app(1),
-      secret("a"),
-      hookJob("self-test", helmHook("test")),
-      hookJob("wipe", helmHook("pre-delete")),
-      hookJob("restore", argoHook("SyncFail")),
+    const web = deployment("web", { spec: { minReadySeconds: 1 } });
+    const announce = hookJob("announce", post);
+    await stack.commit(hookJob("migrate", pre, PAUSED), web, announce);
+    await passes(stack.agent, 3);
+    expect(await stack.writes()).toEqual(["+jobs/migrate"]);
+    await stack.patch(MIGRATE, RESUMED);
+    await passUntil(
+      stack.agent,
+      "the post hook starts",
+      ({ objects }) => objects.at(-1)?.action === "apply",
     );
-    expect((await stack.sync()).toSorted()).toEqual(["+configmaps/app", "+secrets/login"]);
-    expect(JSON.stringify(stack.agent.stack.status.lints)).toMatch(/self-test.*wipe.*restore/);
-    await stack.commit(app(1), secret("b", argoHook("Skip")));
-    expect(await stack.sync()).toEqual([]);
-  });
-
-  test.concurrent.for([
-    ["Argo CD", PRE, argoHook("PostSync")],
-    ["Helm", helmHook("pre-install"), helmHook("post-install")],
-  ] as const)(
-    "%s: each phase waits until the one before has finished",
-    async ([, pre, post], context) => {
-      const stack = await HookStack.open(context);
-      const web = deployment("web", { spec: { minReadySeconds: 1 } });
-      const announce = hookJob("announce", post);
-      await stack.commit(hookJob("migrate", pre, PAUSED), web, announce);
-      await passes(stack.agent, 3);
-      expect(await stack.writes()).toEqual(["+jobs/migrate"]);
-      await stack.patch(MIGRATE, RESUMED);
-      await passUntil(
-        stack.agent,
-        "the post hook starts",
-        ({ objects }) => objects.at(-1)?.action === "apply",
-      );
-      expect(await stack.find(web)).toMatchObject({ status: { availableReplicas: 1 } });
-      expect(await stack.sync()).toEqual(["+deployments/web", "+jobs/announce"]);
-    },
-  );
-
-  test.concurrent("weights, waves and phases order hooks, and a hook runs in each of its phases", async (context) => {
-    const stack = await HookStack.open(context);
-    await stack.commit(
-      hookJob("both", helmHook("pre-install,post-install")),
-      hookJob("first", { ...helmHook("pre-install"), "helm.sh/hook-weight": "-5" }),
-      app(1),
-      hookJob("between", { ...argoHook("Sync"), ...syncWave(1) }),
-      secret("a", syncWave(2)),
-    );
-    expect(await stack.sync()).toEqual([
-      "+jobs/first",
-      "+jobs/both",
-      "+configmaps/app",
-      "+jobs/between",
-      "+secrets/login",
-      "+jobs/both-post",
-    ]);
-  });
-
-  test.concurrent("what a pre hook needs is applied before it, whatever its wave", async (context) => {
-    const stack = await HookStack.open(context);
-    const pod = { serviceAccountName: "runner", imagePullSecrets: [{ name: "login" }] };
-    await stack.commit(
-      hookJob("migrate", PRE, { pod }),
-      ...runnerAccount(),
-      secret("a", syncWave(3)),
-      app(1),
-    );
-    expect((await stack.sync()).slice(4)).toEqual(["+jobs/migrate", "+configmaps/app"]);
+    expect(await stack.find(web)).toMatchObject({ status: { availableReplicas: 1 } });
+    expect(await stack.sync()).toEqual(["+deployments/web", "+jobs/announce"]);
   });
 
   test.concurrent("a Pod hook opens the gate when it has succeeded, not when it is ready", async (context) => {
@@ -160,25 +116,6 @@ describeReal("hook runs", () => {
     expect(stack.agent.stack.status.drift).toEqual([]);
   });
 
-  test.concurrent("helm.sh/resource-policy: keep prevents prunes and policy deletes", async (context) => {
-    const stack = await HookStack.open(context);
-    const keep = { "helm.sh/resource-policy": "keep" };
-    const setup = hookJob("setup", { ...helmHook("pre-install", "hook-succeeded"), ...keep });
-    await stack.commit(setup, secret("a", keep));
-    expect(await stack.sync()).toEqual(["+jobs/setup", "+secrets/login"]);
-    await stack.commit(setup);
-    expect(await stack.sync()).toEqual([]);
-  });
-
-  test.concurrent("generateName leaves one Job, however often it runs", async (context) => {
-    const stack = await HookStack.open(context);
-    await stack.commit(hookJob("migrate-", PRE));
-    expect(await stack.sync()).toEqual(["+jobs/migrate-pre"]);
-    expect(await stack.sync()).toEqual([]);
-    await stack.commit(hookJob("migrate-", PRE, { tag: "2" }));
-    expect(await stack.sync()).toEqual(["-jobs/migrate-pre", "+jobs/migrate-pre"]);
-  });
-
   test.concurrent("an unrelated commit, a deleted Job, drift and a changed Secret run no hook", async (context) => {
     const stack = await HookStack.open(context);
     const pod = {
@@ -209,24 +146,6 @@ describeReal("hook runs", () => {
     await stack.restart();
     expect(await stack.sync()).toEqual([]);
   });
-
-  test.concurrent.for(["migrate", "renamed"])(
-    "a newer commit with the hook %s waits for the running one",
-    async (name, context) => {
-      const stack = await HookStack.open(context);
-      await stack.commit(hookJob("migrate", PRE, PAUSED), app(1));
-      await stack.agent.pass();
-      await stack.commit(hookJob(name, PRE), app(2));
-      await passes(stack.agent, 3);
-      expect(await stack.writes()).toEqual(["+jobs/migrate"]);
-      await stack.patch(MIGRATE, RESUMED);
-      expect((await stack.sync()).toSorted()).toEqual([
-        "+configmaps/app",
-        `+jobs/${name}`,
-        "-jobs/migrate",
-      ]);
-    },
-  );
 });
 
 describeReal("hook failures", () => {
@@ -252,74 +171,26 @@ describeReal("hook failures", () => {
     expect(await stack.sync()).toEqual(["+jobs/migrate", "~configmaps/app", "-secrets/login"]);
   });
 
-  test.concurrent("a hook that is deleted while it runs counts as failed", async (context) => {
+  test.concurrent.for(
+    sampleRows(
+      [{ tag: "broken-1" }, { pod: { nodeSelector: { pool: "none" } } }],
+      (fault) => "tag" in fault,
+    ),
+  )("a commit replaces an install hook whose pod cannot start: %j", async (fault, context) => {
     const stack = await HookStack.open(context);
-    await stack.commit(hookJob("migrate", PRE, PAUSED), app(1));
-    await passes(stack.agent, 2);
-    await stack.delete(MIGRATE);
-    await stack.restart();
-    expect(await stack.sync(HELD)).toEqual(["+jobs/migrate"]);
-  });
-
-  test.concurrent.for([{ tag: "broken-1" }, { pod: { nodeSelector: { pool: "none" } } }])(
-    "a commit replaces an install hook whose pod cannot start: %j",
-    async (fault, context) => {
-      const stack = await HookStack.open(context);
-      await stack.commit(hookJob("migrate", helmHook("pre-install"), fault), app(1));
-      await stack.agent.pass();
-      await stack.commit(hookJob("migrate", helmHook("pre-install")), app(1));
-      expect(await stack.sync()).toEqual([
-        "+jobs/migrate",
-        "-jobs/migrate",
-        "+jobs/migrate",
-        "+configmaps/app",
-      ]);
-    },
-  );
-
-  test.concurrent("an unrelated Job with the name of a hook is not deleted", async (context) => {
-    const stack = await HookStack.open(context);
-    await stack.create(hookJob("migrate", {}));
-    await stack.commit(MIGRATE, app(1));
-    expect(await stack.sync(HELD)).toEqual([]);
+    await stack.commit(hookJob("migrate", helmHook("pre-install"), fault), app(1));
+    await stack.agent.pass();
+    await stack.commit(hookJob("migrate", helmHook("pre-install")), app(1));
+    expect(await stack.sync()).toEqual([
+      "+jobs/migrate",
+      "-jobs/migrate",
+      "+jobs/migrate",
+      "+configmaps/app",
+    ]);
   });
 });
 
-describeReal("hook occasions", () => {
-  const setup = hookJob("setup", helmHook("pre-install"));
-  const migrate = hookJob("migrate", helmHook("pre-upgrade"));
-
-  test.concurrent("install hooks run on the install only, and upgrade hooks on upgrades only", async (context) => {
-    const stack = await HookStack.open(context);
-    const once = helmHook("pre-install", "before-hook-creation,hook-succeeded");
-    await stack.commit(setup, migrate, secret("a", once), app(1));
-    expect(await stack.sync()).toEqual(["+secrets/login", "+jobs/setup", "+configmaps/app"]);
-    await stack.restart();
-    expect(await stack.sync()).toEqual([]);
-    await stack.commit(setup, migrate, secret("b", once), app(2));
-    expect(await stack.sync()).toEqual(RERUN.slice(1));
-  });
-
-  test.concurrent("taking over a Helm release is an upgrade", async (context) => {
-    const stack = await HookStack.open(context);
-    await stack.create(marked(app(1), { annotations: { "meta.helm.sh/release-name": "shop" } }));
-    await stack.create(migrate);
-    await stack.commit(setup, migrate, app(2));
-    expect(await stack.sync()).toEqual(RERUN);
-  });
-
-  test.concurrent("a Job that was applied without a recorded run does not run again", async (context) => {
-    const stack = await HookStack.open(context);
-    await stack.commit(MIGRATE, app(1));
-    await stack.sync();
-    await stack.patch(MIGRATE, { metadata: { annotations: { "lockstep.dev/hook-run": null } } });
-    await stack.patchState({ data: { hooks: null } });
-    await stack.restart();
-    expect(await stack.sync()).toEqual([]);
-    await stack.commit(MIGRATE, app(2));
-    expect(await stack.sync()).toEqual(RERUN);
-  });
-
+describeReal("hook permissions", () => {
   test.concurrent("a hook's permissions exist from before the first Job until after the last", async (context) => {
     const stack = await HookStack.open(context);
     const pod = { serviceAccountName: "runner" };
@@ -346,28 +217,6 @@ describeReal("hook occasions", () => {
     await rollOut(2, "~configmaps/app");
     await stack.restart();
     expect(await stack.sync()).toEqual([]);
-  });
-});
-
-describeReal("hooks under modes and suspension", () => {
-  test.concurrent.for(["observe", "off"])(
-    "a hook in mode %s does not run, and holds the rollout",
-    async (mode, context) => {
-      const stack = await HookStack.open(context);
-      await stack.commit(hookJob("migrate", { ...PRE, "lockstep.dev/mode": mode }), app(1));
-      expect(await stack.sync(HELD)).toEqual([]);
-    },
-  );
-
-  test.concurrent("a suspended stack runs its hooks when it resumes", async (context) => {
-    const stack = await HookStack.open(context);
-    await stack.commit(MIGRATE, app(1));
-    await stack.sync();
-    await suspendStack(stack.agent.stack, { reason: "freeze", until: "" });
-    await stack.commit(MIGRATE, app(2));
-    expect(await stack.sync(HELD)).toEqual([]);
-    await suspendStack(stack.agent.stack, undefined);
-    expect(await stack.sync()).toEqual(RERUN);
   });
 });
 

@@ -31,7 +31,7 @@ describeReal("ClusterPort across API server restarts", () => {
     await plane.stop();
   });
 
-  test("a watch survives a restart, and drops objects that were deleted meanwhile", async () => {
+  test("an outage is reported with the address, and afterwards a watch relists past a compaction and misses no deletion", async () => {
     const cluster = connect(plane.address.kubeconfig);
     await admin.create(configMap("default", "stays"));
     await admin.create(configMap("default", "goes"));
@@ -41,37 +41,20 @@ describeReal("ClusterPort across API server restarts", () => {
     await plane.stopApiServer();
     const refused = await errorOf(cluster.read(configMapRef("default", "stays")));
     expect(refused.code).toBe("unreachable");
-    await eventually("the cache is doubtful", () => following.state().kind === "unreadable");
+    const lateCluster = connect(plane.address.kubeconfig);
+    const discoveryError = await errorOf(lateCluster.findKind({ group: "", kind: "Pod" }));
+    expect(`${discoveryError.code}: ${discoveryError.message}`).toContain(
+      `unreachable: ${plane.address.url}: the API server cannot`,
+    );
+    await lateCluster.close();
+    await eventually("the watch is unreadable", () => following.state().kind === "unreadable");
     expect(namesIn(following)).toEqual(["goes", "stays"]);
 
     await plane.startApiServer();
     await admin.delete({ apiVersion: "v1", kind: "ConfigMap", namespace: "default", name: "goes" });
     await admin.create(configMap("default", "new"));
-    await eventually("it follows again", () => namesIn(following).join() === "new,stays");
-    expect(following.state().kind).toBe("synced");
-    await cluster.close();
-  });
-
-  test("a watch whose revision was compacted relists and misses no deletion", async () => {
-    const cluster = connect(plane.address.kubeconfig);
-    await admin.create(configMap("default", "before"));
-    const following = cluster.watch({ ...CONFIG_MAPS, namespace: "default" }, () => {});
-    await eventually("synced", () => namesIn(following).includes("before"));
-    await plane.stopApiServer();
-    await plane.startApiServer();
-    // The new server's watch cache starts here, and etcd compacts the earlier revisions.
-    await admin.delete({
-      apiVersion: "v1",
-      kind: "ConfigMap",
-      namespace: "default",
-      name: "before",
-    });
-    await admin.create(configMap("default", "after"));
     await plane.compactEtcd();
-    await eventually("after replaced before", () => {
-      const names = namesIn(following);
-      return names.includes("after") && !names.includes("before");
-    });
+    await eventually("the watch has caught up", () => namesIn(following).join() === "new,stays");
     expect(following.state()).toMatchObject({ kind: "synced", reason: "" });
     await cluster.close();
   });
@@ -96,17 +79,6 @@ describeReal("ClusterPort across API server restarts", () => {
     const refused = await errorOf(cluster.findKind({ group: "", kind: "Pod" }));
     expect(refused.code).toBe("unreachable");
     expect(refused.message).toContain("the API server cannot be reached");
-    await cluster.close();
-  });
-
-  test("a closed port is unreachable, and the error names the address", async () => {
-    const path = `${plane.address.folder}/nobody.kubeconfig`;
-    const url = "https://127.0.0.1:1";
-    const cluster = connect(await writeKubeconfig(path, { ...plane.address, url }));
-    const refused = await errorOf(cluster.findKind({ group: "", kind: "Pod" }));
-    expect(`${refused.code}: ${refused.message}`).toContain(
-      `unreachable: ${url}: the API server cannot`,
-    );
     await cluster.close();
   });
 });

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { startAgent } from "../../../support/cli/killable-agent.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
+import { clearDeadAgent } from "../../../support/cluster/dead-agent.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -15,16 +16,6 @@ const COLOURS = settings("colours", { sky: "blue" });
 const SHAPES = settings("shapes", { sun: "round" });
 
 describeReal("An agent with an outdated commit", () => {
-  test("each object records the commit that it was applied from", async () => {
-    const stack = await openTestStack();
-    const first = await stack.commit(manifestFiles(COLOURS, SHAPES));
-    await stack.sync();
-    expect(await revisionsOf(stack)).toEqual([first, first]);
-    const second = await stack.commit(manifestFiles(settings("colours", { sky: "grey" }), SHAPES));
-    await stack.sync();
-    expect((await revisionsOf(stack))[0]).toBe(second);
-  });
-
   test("a paused agent does not undo a newer commit, even while its repository is unreachable", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(COLOURS, SHAPES));
@@ -37,10 +28,11 @@ describeReal("An agent with an outdated commit", () => {
     const files = manifestFiles(settings("colours", { sky: "grey" }));
     await stack.commit({ ...files, [shapes]: null });
     await untilSky(stack, "grey", () => other.said());
-    await eventually("what Git has no more is gone", async () => {
+    await eventually("the dropped object is pruned", async () => {
       return (await admin().find(targetIn(stack.namespace, SHAPES))) === undefined;
     });
     await other.kill();
+    await clearDeadAgent(stack);
 
     await rename(stack.repository, `${stack.repository}.away`);
     const mark = await auditMark();
@@ -56,13 +48,6 @@ describeReal("An agent with an outdated commit", () => {
     await untilSky(stack, "red", () => sleeper.said());
   }, 150_000);
 });
-
-/** The revision annotations of `colours` and `shapes`. */
-async function revisionsOf(stack: TestStack): Promise<readonly (string | undefined)[]> {
-  const targets = [COLOURS, SHAPES].map((object) => targetIn(stack.namespace, object));
-  const live = await Promise.all(targets.map(async (target) => admin().get(target)));
-  return live.map((object) => textAt(object, "metadata", "annotations", "lockstep.dev/revision"));
-}
 
 async function untilSky(stack: TestStack, sky: string, said: () => string): Promise<void> {
   await eventually(

@@ -41,7 +41,7 @@ describeReal("The age of a status", () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(settings("sea", { sky: "blue" })));
     stack.start();
-    const current = await eventually("it is in sync", async () => {
+    const current = await eventually("the stack is in sync", async () => {
       const said = await statusLinesOf(stack);
       return said[0]?.includes("in sync") === true ? said : undefined;
     });

@@ -1,0 +1,99 @@
+import { assert } from "vitest";
+import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
+import { type JsonObject, objectAt, valueAt } from "../../../src/core/model/object/json.ts";
+import { idOf } from "../../../src/core/model/object/live-object.ts";
+import { type ObjectKey, objectKey } from "../../../src/core/model/object/object-id.ts";
+import { settings } from "../manifests/kube-manifests.ts";
+import { openFakeStack } from "./fake-stack.ts";
+import { applyObject, editObject } from "./server-side-apply.ts";
+
+/** Enough passes for the longest chain of hooks in the tests. */
+const SYNC_PASSES = 16;
+
+/** The in-memory counterpart of `HookStack`. Each Job that is not suspended completes after a pass. */
+export class FakeHookStack {
+  #fake = openFakeStack();
+  readonly #writes: string[] = [];
+
+  constructor() {
+    const { cluster } = this.#fake;
+    cluster.onRequest = (line) => {
+      const [, verb, kind = "", name] = /^(apply|delete) (\w+)\S*\/shop\/(.+)$/.exec(line) ?? [];
+      if (verb === undefined) return;
+      const exists = [...cluster.objects.values()]
+        .map((each) => idOf(each))
+        .some((id) => id.kind === kind && id.name === name);
+      const applySign = exists ? "~" : "+";
+      this.#writes.push(`${verb === "delete" ? "-" : applySign}${kind.toLowerCase()}s/${name}`);
+    };
+  }
+
+  get reconciler(): Reconciler {
+    return this.#fake.stack;
+  }
+
+  commit(...objects: readonly JsonObject[]): void {
+    this.#fake.source.commit({
+      "all.yaml": objects.map((each) => JSON.stringify(each)).join("\n---\n"),
+    });
+  }
+
+  /** Continues in a new agent that has none of the old one's memory. */
+  restart(): void {
+    this.#fake = openFakeStack({ like: this.#fake });
+  }
+
+  async passes(count: number): Promise<void> {
+    const { stack, cluster, clock } = this.#fake;
+    for (let pass = 0; pass < count; pass += 1) {
+      await clock.pass(1_000);
+      await stack.source.fetch();
+      await stack.pass();
+      for (const job of cluster.objects.values()) {
+        const isRunning = job["kind"] === "Job" && job["status"] === undefined;
+        if (!isRunning || valueAt(job, "spec", "suspend") === true) continue;
+        cluster.put({ ...job, status: { conditions: [{ type: "Complete", status: "True" }] } });
+      }
+    }
+  }
+
+  /** Runs passes, checks `inSync`, and returns the writes since the last call. */
+  async sync({ inSync } = { inSync: true }): Promise<readonly string[]> {
+    await this.passes(SYNC_PASSES);
+    const { status } = this.reconciler;
+    assert.equal(status.inSync, inSync, JSON.stringify(status));
+    return this.writes();
+  }
+
+  /** The writes since the last call: `+jobs/a` is a create, `~` an update, `-` a delete. */
+  writes(): readonly string[] {
+    return this.#writes.splice(0);
+  }
+
+  create(object: JsonObject): void {
+    this.#fake.cluster.put(applyObject(undefined, inShop(object), "admin"));
+  }
+
+  patch(object: JsonObject, merge: JsonObject): void {
+    const { cluster } = this.#fake;
+    const live = cluster.objects.get(keyOf(object));
+    assert.isDefined(live);
+    cluster.put(editObject(live, "admin", merge));
+  }
+
+  delete(object: JsonObject): void {
+    this.#fake.cluster.remove(keyOf(object));
+  }
+
+  patchState(merge: JsonObject): void {
+    this.patch(settings("lockstep-shop", {}, { namespace: "agents" }), merge);
+  }
+}
+
+function inShop(object: JsonObject): JsonObject {
+  return { ...object, metadata: { namespace: "shop", ...objectAt(object, "metadata") } };
+}
+
+function keyOf(object: JsonObject): ObjectKey {
+  return objectKey(idOf(inShop(object)));
+}

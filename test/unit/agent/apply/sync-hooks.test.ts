@@ -1,0 +1,185 @@
+import { expect, test } from "vitest";
+import { suspendStack } from "../../../../src/agent/operations/controls.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
+import {
+  argoHook,
+  helmHook,
+  hookJob,
+  runnerAccount,
+  syncWave,
+} from "../../../support/manifests/hook-manifests.ts";
+import { marked, settings } from "../../../support/manifests/kube-manifests.ts";
+
+const PRE = argoHook("PreSync");
+const MIGRATE = hookJob("migrate", PRE);
+const ON_INSTALL = hookJob("setup", helmHook("pre-install"));
+const ON_UPGRADE = hookJob("migrate", helmHook("pre-upgrade"));
+const PAUSED = { spec: { suspend: true } };
+const RESUMED = { spec: { suspend: false } };
+const HELD = { inSync: false };
+/** Writes are listed as `+` for a create, `~` for an update and `-` for a delete. */
+const RERUN = ["-jobs/migrate", "+jobs/migrate", "~configmaps/app"];
+
+function app(version: number): JsonObject {
+  return settings("app", { version: String(version) });
+}
+
+function secret(value: string, annotations: JsonObject = {}): JsonObject {
+  return {
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name: "login", annotations },
+    stringData: { value },
+  };
+}
+
+test("hooks for other occasions are named and never applied, and Skip prunes nothing", async () => {
+  const stack = new FakeHookStack();
+  stack.commit(
+    app(1),
+    secret("a"),
+    hookJob("self-test", helmHook("test")),
+    hookJob("wipe", helmHook("pre-delete")),
+    hookJob("restore", argoHook("SyncFail")),
+  );
+  expect((await stack.sync()).toSorted()).toEqual(["+configmaps/app", "+secrets/login"]);
+  expect(JSON.stringify(stack.reconciler.status.lints)).toMatch(/self-test.*wipe.*restore/);
+  stack.commit(app(1), secret("b", argoHook("Skip")));
+  expect(await stack.sync()).toEqual([]);
+});
+
+test("weights, waves and phases order hooks, and a hook runs in each of its phases", async () => {
+  const stack = new FakeHookStack();
+  stack.commit(
+    hookJob("both", helmHook("pre-install,post-install")),
+    hookJob("first", { ...helmHook("pre-install"), "helm.sh/hook-weight": "-5" }),
+    app(1),
+    hookJob("between", { ...argoHook("Sync"), ...syncWave(1) }),
+    secret("a", syncWave(2)),
+  );
+  expect(await stack.sync()).toEqual([
+    "+jobs/first",
+    "+jobs/both",
+    "+configmaps/app",
+    "+jobs/between",
+    "+secrets/login",
+    "+jobs/both-post",
+  ]);
+});
+
+test("what a pre hook needs is applied before it, whatever its wave", async () => {
+  const stack = new FakeHookStack();
+  const pod = { serviceAccountName: "runner", imagePullSecrets: [{ name: "login" }] };
+  stack.commit(
+    hookJob("migrate", PRE, { pod }),
+    ...runnerAccount(),
+    secret("a", syncWave(3)),
+    app(1),
+  );
+  expect((await stack.sync()).slice(4)).toEqual(["+jobs/migrate", "+configmaps/app"]);
+});
+
+test("helm.sh/resource-policy: keep prevents prunes and policy deletes", async () => {
+  const stack = new FakeHookStack();
+  const keep = { "helm.sh/resource-policy": "keep" };
+  const setup = hookJob("setup", { ...helmHook("pre-install", "hook-succeeded"), ...keep });
+  stack.commit(setup, secret("a", keep));
+  expect(await stack.sync()).toEqual(["+jobs/setup", "+secrets/login"]);
+  stack.commit(setup);
+  expect(await stack.sync()).toEqual([]);
+});
+
+test("generateName leaves one Job, however often it runs", async () => {
+  const stack = new FakeHookStack();
+  stack.commit(hookJob("migrate-", PRE));
+  expect(await stack.sync()).toEqual(["+jobs/migrate-pre"]);
+  expect(await stack.sync()).toEqual([]);
+  stack.commit(hookJob("migrate-", PRE, { tag: "2" }));
+  expect(await stack.sync()).toEqual(["-jobs/migrate-pre", "+jobs/migrate-pre"]);
+});
+
+test.each(["migrate", "renamed"])(
+  "a newer commit with the hook %s waits for the running one",
+  async (name) => {
+    const stack = new FakeHookStack();
+    stack.commit(hookJob("migrate", PRE, PAUSED), app(1));
+    await stack.passes(1);
+    stack.commit(hookJob(name, PRE), app(2));
+    await stack.passes(3);
+    expect(stack.writes()).toEqual(["+jobs/migrate"]);
+    stack.patch(MIGRATE, RESUMED);
+    expect((await stack.sync()).toSorted()).toEqual([
+      "+configmaps/app",
+      `+jobs/${name}`,
+      "-jobs/migrate",
+    ]);
+  },
+);
+
+test("a hook that is deleted while it runs counts as failed", async () => {
+  const stack = new FakeHookStack();
+  stack.commit(hookJob("migrate", PRE, PAUSED), app(1));
+  await stack.passes(2);
+  stack.delete(MIGRATE);
+  stack.restart();
+  expect(await stack.sync(HELD)).toEqual(["+jobs/migrate"]);
+});
+
+test("an unrelated Job with the name of a hook is not deleted", async () => {
+  const stack = new FakeHookStack();
+  stack.create(hookJob("migrate", {}));
+  stack.commit(MIGRATE, app(1));
+  expect(await stack.sync(HELD)).toEqual([]);
+});
+
+test("install hooks run on the install only, and upgrade hooks on upgrades only", async () => {
+  const stack = new FakeHookStack();
+  const once = helmHook("pre-install", "before-hook-creation,hook-succeeded");
+  stack.commit(ON_INSTALL, ON_UPGRADE, secret("a", once), app(1));
+  expect(await stack.sync()).toEqual(["+secrets/login", "+jobs/setup", "+configmaps/app"]);
+  stack.restart();
+  expect(await stack.sync()).toEqual([]);
+  stack.commit(ON_INSTALL, ON_UPGRADE, secret("b", once), app(2));
+  expect(await stack.sync()).toEqual(RERUN.slice(1));
+});
+
+test("taking over a Helm release is an upgrade", async () => {
+  const stack = new FakeHookStack();
+  stack.create(marked(app(1), { annotations: { "meta.helm.sh/release-name": "shop" } }));
+  stack.create(ON_UPGRADE);
+  stack.commit(ON_INSTALL, ON_UPGRADE, app(2));
+  expect(await stack.sync()).toEqual(RERUN);
+});
+
+test("a Job that was applied without a recorded run does not run again", async () => {
+  const stack = new FakeHookStack();
+  stack.commit(MIGRATE, app(1));
+  await stack.sync();
+  stack.patch(MIGRATE, { metadata: { annotations: { "lockstep.dev/hook-run": null } } });
+  stack.patchState({ data: { hooks: null } });
+  stack.restart();
+  expect(await stack.sync()).toEqual([]);
+  stack.commit(MIGRATE, app(2));
+  expect(await stack.sync()).toEqual(RERUN);
+});
+
+test.each(["observe", "off"])(
+  "a hook in mode %s does not run, and holds the rollout",
+  async (mode) => {
+    const stack = new FakeHookStack();
+    stack.commit(hookJob("migrate", { ...PRE, "lockstep.dev/mode": mode }), app(1));
+    expect(await stack.sync(HELD)).toEqual([]);
+  },
+);
+
+test("a suspended stack runs its hooks when it resumes", async () => {
+  const stack = new FakeHookStack();
+  stack.commit(MIGRATE, app(1));
+  await stack.sync();
+  await suspendStack(stack.reconciler, { reason: "freeze", until: "" });
+  stack.commit(MIGRATE, app(2));
+  expect(await stack.sync(HELD)).toEqual([]);
+  await suspendStack(stack.reconciler, undefined);
+  expect(await stack.sync()).toEqual(RERUN);
+});
