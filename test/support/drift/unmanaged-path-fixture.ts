@@ -11,7 +11,7 @@ import type {
 } from "../../../src/core/report/documents/status-document.ts";
 import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
-import { deployment } from "../manifests/kube-manifests.ts";
+import { deployment, manifestFiles, targetIn } from "../manifests/kube-manifests.ts";
 import { passUntil } from "../stack/follow-stack.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 
@@ -38,6 +38,26 @@ export function autoscaler(): JsonObject {
       maxReplicas: 9,
     },
   };
+}
+
+/**
+ * Syncs a stack with `web()` and `autoscaler()`. It writes the autoscaler's status itself, because
+ * the controller first does so after 15 s.
+ */
+export async function syncWithAutoscaler(stack: TestStack): Promise<void> {
+  await stack.commit(manifestFiles(web(), autoscaler()));
+  await passUntil(stack, "both objects are applied", ({ objects }) =>
+    objects.every(({ appliedRevision }) => appliedRevision !== ""),
+  );
+  const conditions = [
+    { type: "AbleToScale", status: "True", lastTransitionTime: new Date().toISOString() },
+  ];
+  await admin().patch(
+    targetIn(stack.namespace, autoscaler()),
+    { merge: { status: { conditions } } },
+    { as: SCALER, subresource: "status" },
+  );
+  await synced(stack);
 }
 
 /** Scales as the HorizontalPodAutoscaler controller does. */

@@ -72,7 +72,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     valueOf: (live) => valueAt(live, "metadata", "ownerReferences"),
   },
   {
-    what: "the cluster IP with which a Service was made",
+    what: "the cluster IP that a Service was created with",
     manifest: (name) => service(name),
     existing: async (name, namespace) =>
       service(name, { clusterIP: await freeClusterIp(namespace) }),
@@ -120,14 +120,14 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     ownedByX: ["spec.volumeName"],
   },
   {
-    what: "the selector with which a Job was made",
+    what: "the manual selector of a Job",
     manifest: (name) => job(name, {}),
     existing: async (name) => job(name, { selector: { matchLabels: { job: name } } }),
     valueOf: (live) => valueAt(live, "spec", "selector"),
     ownedByX: ["spec.selector"],
   },
   {
-    what: "the selector and the labels that a Job was given",
+    what: "the generated selector and labels of a Job",
     manifest: (name) => job(name, { manualSelector: false }),
     valueOf: (live) => [
       valueAt(live, "spec", "selector") ?? "",
@@ -151,7 +151,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
       valueAt(live, "metadata", "annotations", "deployment.kubernetes.io/revision"),
   },
   {
-    what: "a finalizer by which a cloud holds a Service until its load balancer is gone",
+    what: "the finalizer of a Service's load balancer",
     manifest: (name) => service(name),
     protect: async (target) => {
       await patchAsX(target, { metadata: { finalizers: ["service.k8s.aws/resources"] } });
@@ -161,7 +161,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     ownedByX: ['metadata.finalizers["service.k8s.aws/resources"]'],
   },
   {
-    what: "what the controller of network endpoint groups tells about a Service",
+    what: "a Service's network endpoint group status",
     manifest: (name) => service(name),
     protect: async (target) =>
       patchAsX(target, { metadata: { annotations: { "cloud.google.com/neg-status": "{}" } } }),
@@ -169,7 +169,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     ownedByX: ["metadata.annotations.cloud.google.com/neg-status"],
   },
   {
-    what: "the mark of kubectl rollout restart",
+    what: "the annotation of kubectl rollout restart",
     manifest: (name) => deployment(name),
     protect: async (target) =>
       patchAsX(target, inTemplate({ "kubectl.kubernetes.io/restartedAt": "2026-01-01T00:00:00Z" })),
@@ -177,7 +177,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     ownedByX: ["spec.template.metadata.annotations.kubectl.kubernetes.io/restartedAt"],
   },
   {
-    what: "the mark that Reloader puts into a pod template",
+    what: "Reloader's pod template annotation",
     manifest: (name) => deployment(name),
     protect: async (target) =>
       patchAsX(target, inTemplate({ "reloader.stakater.com/last-reloaded-from": "{}" })),
@@ -185,7 +185,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     ownedByX: ["spec.template.metadata.annotations.reloader.stakater.com/last-reloaded-from"],
   },
   {
-    what: "the mark that Wave puts into a pod template",
+    what: "Wave's pod template annotation",
     manifest: (name) => deployment(name),
     protect: async (target) =>
       patchAsX(target, inTemplate({ "wave.pusher.com/config-hash": "1f2e" })),
@@ -193,7 +193,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     ownedByX: ["spec.template.metadata.annotations.wave.pusher.com/config-hash"],
   },
   {
-    what: "the variable with which Reloader makes pods new",
+    what: "Reloader's environment variable",
     manifest: (name) => deployment(name),
     protect: async (target) => {
       const path = "/spec/template/spec/containers/0/env";

@@ -1,7 +1,7 @@
 import { suiteSize } from "../runner/soak.ts";
 
 /** Objects share a stack in groups, and the groups run concurrently. */
-const SEEDS = suiteSize({ sample: 20, soak: 320 });
+const SEEDS = suiteSize({ sample: 10, soak: 320 });
 export const GROUP = 40;
 
 /**

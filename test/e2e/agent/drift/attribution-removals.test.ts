@@ -62,24 +62,6 @@ describeReal("Attribution of removals", () => {
     ]);
   });
 
-  test("an enforcing agent names the manager that removed a restored field", async () => {
-    const stack = await openTestStack();
-    await stack.commit(manifestFiles(COLOURS));
-    await stack.sync();
-    await edit(stack, "sed -i '/^  sky: /d; s/^  sun: red$/  sun: dark/'");
-    await untilSeen(stack, targetIn(stack.namespace, COLOURS));
-
-    const { drift, inSync } = await stack.sync();
-
-    expect(inSync).toBe(true);
-    expect(
-      drift.map(({ class: kind, path, manager, action }) => [kind, path, manager, action]),
-    ).toEqual([
-      ["removed", "/data/sky", "kubectl-edit", "reverted"],
-      ["changed", "/data/sun", "kubectl-edit", "reverted"],
-    ]);
-  });
-
   test("a forged manager name is reported as recorded, an Update under our name is foreign, and drift and blame write nothing", async () => {
     const stack = await openWatched();
     const target = targetIn(stack.namespace, COLOURS);

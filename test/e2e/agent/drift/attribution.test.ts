@@ -12,7 +12,7 @@ import { suiteSize } from "../../../support/runner/soak.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-const DEFAULT_RANGE = suiteSize({ sample: "0-29", soak: "0-319" });
+const DEFAULT_RANGE = suiteSize({ sample: "0-11", soak: "0-319" });
 
 /** The seeds to run. `ATTRIBUTION_SEEDS=7` or `0-299` overrides the default. */
 function seeds(): readonly number[] {

@@ -7,7 +7,12 @@ import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts
 import { type Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../../support/documents/check-schema.ts";
-import { autoscaler, scale, synced, web } from "../../../support/drift/unmanaged-path-fixture.ts";
+import {
+  scale,
+  synced,
+  syncWithAutoscaler,
+  web,
+} from "../../../support/drift/unmanaged-path-fixture.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -40,7 +45,7 @@ async function edit(stack: TestStack, target: Target, data: JsonObject): Promise
 describeReal("Blame", () => {
   test("an unmanaged path shows why it is unmanaged, regardless of its owner", async () => {
     const stack = await openTestStack({ config: ['ignore: [{ path: "/metadata/labels/tier" }]'] });
-    await stack.commit(manifestFiles(web(), autoscaler()));
+    await syncWithAutoscaler(stack);
     await synced(stack);
     const target = targetIn(stack.namespace, web());
     await scale(target, 5);

@@ -5,6 +5,7 @@ import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
+  idIn,
   manifestFiles,
   settings,
   targetIn,
@@ -13,11 +14,6 @@ import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-const MAP = settings("a", { one: "1", two: "2" });
-const MAP_LATER = settings("a", { one: "1" });
-const WEB = deployment("web", { metadata: { labels: { tier: "front" } } });
-const WEB_LATER = deployment("web");
-
 function containers(fields: JsonObject): JsonObject {
   return { "f:spec": { "f:template": { "f:spec": { "f:containers": fields } } } };
 }
@@ -25,30 +21,41 @@ function containers(fields: JsonObject): JsonObject {
 /** A forged entry of `managedFields`. */
 interface Forgery {
   readonly what: string;
-  readonly manifest: JsonObject;
-  readonly later: JsonObject;
+  readonly kind: "ConfigMap" | "Deployment";
   readonly fields: JsonObject;
   readonly operation?: "Apply" | "Update";
   readonly manager?: string;
 }
 
 function ofMap(what: string, fields: JsonObject, more: Partial<Forgery> = {}): Forgery {
-  return { what, manifest: MAP, later: MAP_LATER, fields, ...more };
+  return { what, kind: "ConfigMap", fields, ...more };
 }
 
 function ofWeb(what: string, fields: JsonObject, more: Partial<Forgery> = {}): Forgery {
-  return { what, manifest: WEB, later: WEB_LATER, fields, ...more };
+  return { what, kind: "Deployment", fields, ...more };
+}
+
+/** An object in two commits. The second drops the key `two` or the label `tier`. */
+function manifestsOf({ kind }: Forgery, name: string): { first: JsonObject; second: JsonObject } {
+  return kind === "ConfigMap"
+    ? { first: settings(name, { one: "1", two: "2" }), second: settings(name, { one: "1" }) }
+    : {
+        first: deployment(name, { metadata: { labels: { tier: "front" } } }),
+        second: deployment(name),
+      };
 }
 
 const FORGERIES: readonly Forgery[] = [
-  ofMap("what no entry tracks", {
+  ofMap("fields that the server never tracks", {
     "f:apiVersion": {},
     "f:kind": {},
     "f:metadata": { "f:name": {}, "f:uid": {}, "f:managedFields": {}, "f:resourceVersion": {} },
     "f:status": {},
   }),
-  ofMap("steps of an unknown kind", { "f:data": { "f:one": {}, "x:other": { "f:a": {} } } }),
-  ofMap("numbers beyond what is exact", {
+  ofMap("a path element with an unknown prefix", {
+    "f:data": { "f:one": {}, "x:other": { "f:a": {} } },
+  }),
+  ofMap("numbers that JavaScript cannot represent", {
     "f:data": {
       'k:{"name":12345678901234567890}': { ".": {} },
       "v:1e300": {},
@@ -57,7 +64,7 @@ const FORGERIES: readonly Forgery[] = [
   }),
   ofMap("the whole map", { "f:data": {} }),
   ofMap("the roots", { ".": {}, "f:metadata": { ".": {}, "f:labels": { ".": {} } } }),
-  ofMap("all that is ours", {
+  ofMap("all of our fields", {
     "f:data": { ".": {}, "f:one": {}, "f:two": {} },
     "f:metadata": { "f:labels": { "f:lockstep.dev/stack": {} } },
   }),
@@ -70,7 +77,7 @@ const FORGERIES: readonly Forgery[] = [
     },
   ),
   ofMap(
-    "the mark of what was let go",
+    "the marker of a released object",
     {
       "f:metadata": { "f:annotations": { "f:lockstep.dev/released": {} } },
     },
@@ -78,7 +85,7 @@ const FORGERIES: readonly Forgery[] = [
   ),
   ofWeb("the whole spec", { "f:spec": {} }),
   ofWeb("the whole spec, by an apply", { "f:spec": {} }, { operation: "Apply" }),
-  ofWeb("all containers as one", containers({})),
+  ofWeb("the whole container list", containers({})),
   ofWeb("an item without its fields", containers({ 'k:{"name":"web"}': {} })),
   ofWeb("an item that is not there", containers({ 'k:{"name":"none"}': { ".": {} } })),
   ofWeb("an item without a name", containers({ "k:{}": { ".": {}, "f:image": {} } })),
@@ -102,37 +109,46 @@ async function forge(target: Target, forgery: Forgery): Promise<void> {
 }
 
 describeReal("Forged entries of managedFields", () => {
-  test.each(FORGERIES)(
-    "$what: only real additions are reported, dropped fields are removed, and the stack settles",
-    async (forgery) => {
-      const { manifest, later } = forgery;
-      const stack = await openTestStack();
-      const target = targetIn(stack.namespace, manifest);
-      await stack.commit(manifestFiles(manifest));
-      await stack.sync();
-      await admin().patch(
-        target,
-        { merge: { metadata: { annotations: { "example.com/by": "keeper" } } } },
-        { as: "keeper" },
-      );
+  test("only real additions are reported, dropped fields are removed, and the stack settles", async () => {
+    const stack = await openTestStack();
+    const rows = FORGERIES.map((forgery, index) => {
+      const manifests = manifestsOf(forgery, `forged-${index}`);
+      return { forgery, ...manifests, target: targetIn(stack.namespace, manifests.first) };
+    });
+    const targets = rows.map(({ target }) => target);
+    await stack.commit(manifestFiles(...rows.map(({ first }) => first)));
+    await stack.sync();
+    for (const { target, forgery } of rows) {
+      const merge = { metadata: { annotations: { "example.com/by": "keeper" } } };
+      await admin().patch(target, { merge }, { as: "keeper" });
       await forge(target, forgery);
-      await untilSeen(stack, target);
-      const { drift } = await stack.pass();
-      const values = drift.filter((each) => ["added", "changed", "removed"].includes(each.class));
-      expect(values.map((each) => `${each.class} ${each.path} ${each.manager}`)).toEqual([
-        "added /metadata/annotations/example.com~1by keeper",
-      ]);
+    }
+    await untilSeen(stack, ...targets);
 
-      await stack.commit(manifestFiles(later));
-      expect((await stack.sync()).inSync).toBe(true);
-      await untilSeen(stack, target);
-      const mark = await auditMark();
-      await passes(stack, 3);
-      expect(await writesSince(stack, mark)).toEqual([]);
-      const live = await admin().get(target);
-      const kept = manifest === MAP ? live["data"] : live["metadata"];
-      expect(JSON.stringify(kept)).not.toMatch(manifest === MAP ? /"two"/ : /"tier":"front"/);
-      expect(JSON.stringify(live)).not.toContain('"example.com/by":"keeper"');
-    },
-  );
+    const { drift } = await stack.pass();
+
+    const values = drift.filter((each) => ["added", "changed", "removed"].includes(each.class));
+    for (const { forgery, first } of rows) {
+      const lines = values
+        .filter(({ id }) => id === idIn(stack.namespace, first))
+        .map((each) => `${each.class} ${each.path} ${each.manager}`);
+      expect
+        .soft(lines, forgery.what)
+        .toEqual(["added /metadata/annotations/example.com~1by keeper"]);
+    }
+
+    await stack.commit(manifestFiles(...rows.map(({ second }) => second)));
+    expect((await stack.sync()).inSync).toBe(true);
+    await untilSeen(stack, ...targets);
+    const mark = await auditMark();
+    await passes(stack, 3);
+
+    expect(await writesSince(stack, mark)).toEqual([]);
+    for (const { target, forgery } of rows) {
+      const live = JSON.stringify(await admin().get(target));
+      expect
+        .soft(live, forgery.what)
+        .not.toMatch(/"two"|"tier":"front"|"example.com\/by":"keeper"/);
+    }
+  });
 });

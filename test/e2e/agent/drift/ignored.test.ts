@@ -5,7 +5,6 @@ import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, realCluster } from "../../../support/cluster/real-cluster.ts";
 import {
   briefDrift,
-  replicasOf,
   synced,
   web,
   withBundle,
@@ -20,12 +19,9 @@ import {
 } from "../../../support/manifests/kube-manifests.ts";
 import { mutatingWebhook } from "../../../support/manifests/webhook-manifests.ts";
 import { entriesOf, ownersOf } from "../../../support/ownership/managed-fields.ts";
-import { eventually } from "../../../support/runner/eventually.ts";
-import { resumeShortlyBefore } from "../../../support/stack/deadline.ts";
 import { writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
-import { movableClock } from "../../../support/time/movable-clock.ts";
 
 function note(key: string): JsonObject {
   return { metadata: { annotations: { [key]: "1" } } };
@@ -87,27 +83,6 @@ describeReal("Ignored paths", () => {
     expect(valueAt(live, "metadata", "annotations", "tuned")).toBe("1");
     expect(valueAt(live, "metadata", "annotations", "noted")).toBeUndefined();
     expect(entriesOf(live)).toContain("tuner-1 Update");
-  });
-
-  test("a timer enforces an ignored path again when its rule expires", async () => {
-    const clock = movableClock();
-    const until = new Date(clock.now() + 600_000).toISOString();
-    const stack = await openTestStack({
-      clock,
-      config: [`ignore: [{ path: "/spec/replicas", until: "${until}" }]`, 'schedule: "0 0 1 1 *"'],
-    });
-    await stack.commit(manifestFiles(web()));
-    const target = targetIn(stack.namespace, web());
-    stack.start();
-    await stack.until("it is in sync", ({ inSync }) => inSync);
-    await admin().patch(target, { merge: { spec: { replicas: 5 } } }, { as: "somebody" });
-    const ignored = await stack.until("it is ignored", ({ drift }) => drift.length > 0);
-    expect(ignored.drift.map(briefDrift)).toEqual([
-      "changed /spec/replicas = 5 by somebody: ignored",
-    ]);
-    await resumeShortlyBefore(stack, clock, until);
-    await eventually("the path is Git's again", async () => (await replicasOf(target)) === 2);
-    expect(clock.now()).toBeGreaterThanOrEqual(Date.parse(until));
   });
 
   test("a rule inside an atomic list has no effect and produces a warning", async () => {

@@ -1,9 +1,12 @@
 import { expect, onTestFinished, test } from "vitest";
-import { isJsonList, objectAt, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
-import type {
-  DriftStatus,
-  StackStatus,
-} from "../../../../src/core/report/documents/status-document.ts";
+import {
+  isJsonList,
+  type JsonObject,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../../../src/core/model/object/json.ts";
+import type { DriftStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { type Target, targetOf } from "../../../support/cluster/kube-client.ts";
 import { installWebhook } from "../../../support/cluster/mutating-webhook.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
@@ -39,60 +42,92 @@ const CLUSTER_SCOPED: readonly string[] = [
 ];
 const ROWS = [...PROTECTED_FIELDS, ...TOOL_FIELDS];
 
-/** Uses a single pass for an object that never becomes ready, because a sync would wait for it. */
-async function settle(stack: TestStack, { isNeverReady }: ProtectedField): Promise<StackStatus> {
-  return isNeverReady === true ? stack.pass() : stack.sync();
+/** A protected field, and the object that carries it. */
+interface Carrier {
+  readonly field: ProtectedField;
+  readonly manifest: JsonObject;
+  readonly target: Target;
+}
+
+/** Applies one object for each field, then sets the fields as another manager. */
+async function applyCarriers(
+  stack: TestStack,
+  fields: readonly ProtectedField[],
+): Promise<readonly Carrier[]> {
+  const { namespace } = stack;
+  const carriers: Carrier[] = [];
+  for (const [index, field] of fields.entries()) {
+    await field.serve?.();
+    const manifest = field.manifest(`web-${index}-${stack.name}`);
+    const bare = targetOf(manifest);
+    const target = CLUSTER_SCOPED.includes(bare.kind) ? bare : { ...bare, namespace };
+    onTestFinished(async () => admin().delete(target));
+    const existing = await field.existing?.(target.name, namespace);
+    if (existing !== undefined) {
+      const metadata = { ...objectAt(existing, "metadata"), namespace };
+      await admin().create({ ...existing, metadata }, { as: X });
+    }
+    carriers.push({ field, manifest, target });
+  }
+  await stack.commit(manifestFiles(...carriers.map(({ manifest }) => manifest)));
+  await passUntil(stack, "every object is applied", ({ objects }) =>
+    objects.every(({ appliedRevision }) => appliedRevision !== ""),
+  );
+  for (const { field, target } of carriers) await field.protect?.(target);
+  return carriers;
+}
+
+function expectPreserved(field: ProtectedField, before: JsonObject, after: JsonObject): void {
+  const { what, entries = [], ownedByX = [] } = field;
+  expect.soft(field.valueOf(before), what).toBeDefined();
+  expect.soft(entriesOf(before), what).toEqual(expect.arrayContaining([...entries]));
+  const owners = ownedByX.flatMap((path) => ownersOf(before, path));
+  expect.soft(owners, what).toEqual(ownedByX.map(() => `${X} Update`));
+
+  expect.soft(comparableText(after), what).toBe(comparableText(before));
+  expect.soft(field.valueOf(after), what).toEqual(field.valueOf(before));
+  expect.soft(textAt(after, "metadata", "labels", "neighbour"), what).toBeUndefined();
+  for (const name of entries) {
+    expect.soft(entryOf(after, name), what).toEqual(entryOf(before, name));
+  }
 }
 
 describeReal("Never-touched fields", () => {
-  test.each(ROWS)("$what stays when a label beside it is reverted", async (row) => {
-    await row.serve?.();
-    const stack = await openTestStack();
-    const manifest = row.manifest(`web-${stack.name}`);
-    const { kind } = targetOf(manifest);
-    const target: Target = CLUSTER_SCOPED.includes(kind)
-      ? targetOf(manifest)
-      : { ...targetOf(manifest), namespace: stack.namespace };
-    onTestFinished(async () => admin().delete(target));
-    const existing = await row.existing?.(target.name, stack.namespace);
-    if (existing !== undefined) {
-      const metadata = { ...objectAt(existing, "metadata"), namespace: stack.namespace };
-      await admin().create({ ...existing, metadata }, { as: X });
-    }
-    await stack.commit(manifestFiles(manifest));
-    await passUntil(
-      stack,
-      "it is applied",
-      ({ objects: [object] }) => object?.appliedRevision !== "",
-    );
-    await row.protect?.(target);
-    await untilSeen(stack, target);
-    await passUntil(
-      stack,
-      "it is in sync",
-      ({ inSync, objects: [object], drift }) =>
-        inSync || (row.isNeverReady === true && object?.action === "keep" && drift.length === 0),
-    );
+  test.each([
+    { objects: "ready objects", isNeverReady: false },
+    { objects: "objects that never become ready", isNeverReady: true },
+  ])(
+    "protected fields of $objects stay when a label beside them is reverted",
+    async ({ isNeverReady }) => {
+      const stack = await openTestStack();
+      const fields = ROWS.filter((row) => (row.isNeverReady === true) === isNeverReady);
+      const carriers = await applyCarriers(stack, fields);
+      const targets = carriers.map(({ target }) => target);
+      await untilSeen(stack, ...targets);
+      await passUntil(
+        stack,
+        "nothing is left to apply",
+        ({ inSync, objects, drift }) =>
+          inSync ||
+          (isNeverReady && objects.every(({ action }) => action === "keep") && drift.length === 0),
+      );
+      const before = await Promise.all(targets.map(async (target) => admin().get(target)));
 
-    const before = await admin().get(target);
-    expect(row.valueOf(before)).toBeDefined();
-    expect(entriesOf(before)).toEqual(expect.arrayContaining([...(row.entries ?? [])]));
-    const owners = (row.ownedByX ?? []).flatMap((path) => ownersOf(before, path));
-    expect(owners).toEqual((row.ownedByX ?? []).map(() => `${X} Update`));
-    await patchAsX(target, { metadata: { labels: { neighbour: "x" } } });
-    await untilSeen(stack, target);
-    const status = await settle(stack, row);
+      for (const target of targets) {
+        await patchAsX(target, { metadata: { labels: { neighbour: "x" } } });
+      }
+      await untilSeen(stack, ...targets);
+      // A sync would wait for readiness.
+      const { drift } = isNeverReady ? await stack.pass() : await stack.sync();
 
-    const after = await admin().get(target);
-    expect(comparableText(after)).toBe(comparableText(before));
-    expect(row.valueOf(after)).toEqual(row.valueOf(before));
-    expect(textAt(after, "metadata", "labels", "neighbour")).toBeUndefined();
-    expect(status.drift.filter(isNeighbour).map(({ action }) => action)).toEqual(["reverted"]);
-    const entries = row.entries ?? [];
-    expect(entries.map((name) => entryOf(after, name))).toEqual(
-      entries.map((name) => entryOf(before, name)),
-    );
-  });
+      expect(drift.filter(isNeighbour).map(({ action }) => action)).toEqual(
+        targets.map(() => "reverted"),
+      );
+      for (const [index, { field, target }] of carriers.entries()) {
+        expectPreserved(field, before[index] ?? {}, await admin().get(target));
+      }
+    },
+  );
 
   test("replicas that Git left to a scaler keep their value and owner when a label is reverted", async () => {
     const stack = await openTestStack();

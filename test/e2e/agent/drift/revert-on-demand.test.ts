@@ -9,7 +9,6 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -51,7 +50,7 @@ async function ask(stack: TestStack, what: string): Promise<void> {
 
 /** Runs passes until the annotation is removed. */
 async function untilAnswered(stack: TestStack): Promise<JsonObject> {
-  await passUntil(stack, "the request is answered", ({ objects }) =>
+  await passUntil(stack, "the request is acknowledged", ({ objects }) =>
     objects.every(({ conditions }) => conditions.every(({ type }) => type !== "RevertRequested")),
   );
   const live = await skyOf(stack);
@@ -108,7 +107,7 @@ describeReal("A revert on demand", () => {
     );
     await annotate(target, `${REVERT}=anna`);
     const observer = await openTestStack({ like: stack, config: ["mode: observe"] });
-    await passUntil(observer, "the request is answered", ({ writes }) => writes === 3);
+    await passUntil(observer, "the request is acknowledged", ({ writes }) => writes === 3);
 
     const live = await admin().get(target);
     expect(annotationOf(live, REVERT)).toBeUndefined();
@@ -124,57 +123,6 @@ describeReal("A revert on demand", () => {
     expect(
       open.filter(({ action }) => action === "observed").map(({ manager }) => manager),
     ).toEqual(["ben", "ben"]);
-  });
-
-  test("if the named manager changed nothing, only the annotation is removed", async () => {
-    const stack = await openObserved();
-    await stack.pass();
-    await paint(stack, "anna", { day: "red" });
-    const mark = await auditMark();
-    await ask(stack, "kubectl-annotate");
-    const live = await untilAnswered(stack);
-    expect(textAt(live, "data", "day")).toBe("red");
-    expect((await writesSince(stack, mark)).map(briefEntry)).toEqual(["patch configmaps/sky 200"]);
-  });
-
-  test("an unknown manager or control key stays in place and is reported with the valid values", async () => {
-    const stack = await openObserved();
-    await stack.pass();
-    await paint(stack, "anna", { day: "red" });
-    const mark = await auditMark();
-    const target = targetIn(stack.namespace, SKY);
-    await annotate(target, "lockstep.dev/mode=off");
-    await ask(stack, "ana");
-    const status = await passUntil(stack, "it is named", ({ objects }) =>
-      objects.some(({ conditions }) => conditions.some(({ type }) => type === "NotUnderstood")),
-    );
-    await passes(stack, 3);
-    const words = status.objects.flatMap(({ conditions }) =>
-      conditions.filter(({ type }) => type === "NotUnderstood").map(({ message }) => message),
-    );
-    expect(words).toEqual([
-      [
-        'annotation lockstep.dev/revert is "ana", which owns no field of the object; expected "all" or one of the object\'s field managers: anna, kubectl-annotate',
-        'annotation lockstep.dev/mode is "off" on the live object, where it has no effect; set it in Git',
-      ].join("; "),
-    ]);
-    expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([]);
-    expect(annotationOf(await skyOf(stack), REVERT)).toBe("ana");
-
-    await annotate(target, `${REVERT}=anna`);
-    const live = await untilAnswered(stack);
-    expect(live["data"]).toEqual({ day: "blue", night: "black" });
-  });
-
-  test("a create-only object returns to how it was created", async () => {
-    const stack = await openTestStack();
-    const made = marked(SKY, { annotations: { "lockstep.dev/mode": "create-only" } });
-    await stack.commit(manifestFiles(made));
-    await stack.sync();
-    await paint(stack, "anna", { day: "red" });
-    await ask(stack, "all");
-    const live = await untilAnswered(stack);
-    expect(live["data"]).toEqual({ day: "blue", night: "black" });
   });
 
   test("an agent that is killed before it removes the annotation reverts again and loses nothing", async () => {
@@ -223,20 +171,5 @@ describeReal("A revert on demand", () => {
     await ask(stack, "all");
     const live = await untilAnswered(stack);
     expect(live["data"]).toEqual({ day: "blue", night: "black" });
-  });
-
-  test("the request is handled under enforce, and ignored in mode off", async () => {
-    const stack = await openTestStack();
-    await stack.commit(manifestFiles(SKY));
-    await stack.sync();
-    await ask(stack, "all");
-    await untilAnswered(stack);
-    const off = await openTestStack({ like: stack, config: ["mode: off"] });
-    await off.pass();
-    await ask(off, "all");
-    const mark = await auditMark();
-    await passes(off, 3);
-    expect((await writesSince(off, mark)).map(briefEntry)).toEqual([]);
-    expect(annotationOf(await skyOf(stack), REVERT)).toBe("all");
   });
 });

@@ -21,7 +21,7 @@ async function openRestarted(config: readonly string[]): Promise<{
 }> {
   const stack = await openTestStack({ config });
   await stack.commit(manifestFiles(WEB));
-  await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
+  await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
   const target = targetIn(stack.namespace, WEB);
   await runKubectl(["rollout", "restart", "deployment/web", `--namespace=${stack.namespace}`]);
   expect(ownersOf(await admin().get(target), `spec.template.metadata.annotations.${MARK}`)).toEqual(
@@ -44,7 +44,7 @@ describeReal("kubectl rollout restart", () => {
     await passes(stack, 3);
     expect(await writesSince(stack, mark)).toEqual([]);
     await stack.commit(manifestFiles(deployment("web", { metadata: { labels: { tier: "b" } } })));
-    const status = await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
+    const status = await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
     expect([written, await markOf(target)]).toEqual([expect.any(String), written]);
     const replicaSets = { apiVersion: "apps/v1", kind: "ReplicaSet", namespace: stack.namespace };
     expect(await admin().list(replicaSets)).toHaveLength(2);

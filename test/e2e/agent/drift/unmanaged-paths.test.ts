@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import { valueAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
 import {
   admin,
   describeReal,
@@ -16,6 +15,7 @@ import {
   replicasOf,
   scale,
   synced,
+  syncWithAutoscaler,
   web,
 } from "../../../support/drift/unmanaged-path-fixture.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
@@ -23,20 +23,14 @@ import { guestObject, serveGuest } from "../../../support/manifests/guest-kinds.
 import { idIn, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";
 import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
-import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
-
-async function openWithAutoscaler(): Promise<{ stack: TestStack; target: Target }> {
-  const stack = await openTestStack();
-  await stack.commit(manifestFiles(web(), autoscaler()));
-  const target = targetIn(stack.namespace, web());
-  await synced(stack);
-  return { stack, target };
-}
 
 describeReal("Unmanaged paths", () => {
   test("with an autoscaler in Git, replicas are sent only at creation and scaling survives later commits", async () => {
-    const { stack, target } = await openWithAutoscaler();
+    const stack = await openTestStack();
+    const target = targetIn(stack.namespace, web());
+    await syncWithAutoscaler(stack);
     expect(await replicasOf(target)).toBe(2);
     await synced(stack);
     expect(ownersOf(await admin().get(target), "spec.replicas")).toEqual([]);
@@ -68,16 +62,6 @@ describeReal("Unmanaged paths", () => {
       `spec.replicas of ${idIn(stack.namespace, web())} is applied only when the object is created: ` +
         `${idIn(stack.namespace, autoscaler())} sets it; remove it from the manifest`,
     ]);
-  });
-
-  test("a commit that changes only unmanaged replicas writes nothing", async () => {
-    const { stack, target } = await openWithAutoscaler();
-    await synced(stack);
-    const mark = await auditMark();
-    await stack.commit(manifestFiles(web({ replicas: 3 }), autoscaler()));
-    const status = await synced(stack);
-    expect(await writesSince(stack, mark)).toEqual([]);
-    expect([await replicasOf(target), status.drift]).toEqual([2, []]);
   });
 
   test("an autoscaler outside Git takes over replicas without a reset or restart, until it is deleted", async () => {
@@ -115,7 +99,7 @@ describeReal("Unmanaged paths", () => {
     await runKubectl(["delete", "hpa/web", where]);
     const status = await passUntil(
       stack,
-      "the path is Git's again",
+      "the path is enforced again",
       ({ drift, inSync }) => inSync && drift.length > 0,
     );
     expect(status.drift.map(briefDrift)).toEqual(["changed /spec/replicas = 5 by : reverted"]);

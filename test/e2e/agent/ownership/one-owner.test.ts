@@ -12,6 +12,7 @@ import {
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import {
   openTestStack,
@@ -57,7 +58,7 @@ function blockersOfShared(stack: TestStack): readonly string[] {
 }
 
 describeReal("One owner", () => {
-  test.each(PAIRS)(
+  test.each(sampleRows(PAIRS, ({ who }) => who.startsWith("two agents")))(
     "$who want one object: the second is held for that object only, and ownership does not flip",
     async ({ second }) => {
       const first = await openTestStack();
@@ -83,7 +84,7 @@ describeReal("One owner", () => {
     },
   );
 
-  test.each(PAIRS)(
+  test.each(sampleRows(PAIRS, ({ who }) => who.startsWith("two stacks")))(
     "$who: a take-over in Git moves the object once, with all its fields",
     async ({ second }) => {
       const first = await openTestStack();
@@ -118,7 +119,7 @@ describeReal("One owner", () => {
     await first.commit(manifestFiles(takeOverOf(first)));
     await later.sync();
     const mark = await auditMark();
-    await passUntil(first, "the first stack knows", () => blockersOfShared(first).length > 0);
+    await passUntil(first, "the first stack is blocked", () => blockersOfShared(first).length > 0);
     await passesOf(first, later);
     const restarted = await openTestStack({ like: later });
     await passesOf(first, restarted);
@@ -137,7 +138,7 @@ describeReal("One owner", () => {
     await later.commit(manifestFiles(takeOverOf(first)));
     await later.sync();
     const mark = await auditMark();
-    await passUntil(first, "the first stack knows", () => blockersOfShared(first).length > 0);
+    await passUntil(first, "the first stack is blocked", () => blockersOfShared(first).length > 0);
     await passesOf(first, later);
     const restarted = await openTestStack({ like: first });
     await passesOf(restarted, later);

@@ -69,7 +69,7 @@ describeReal("An object whose ownership labels were removed", () => {
       [`OwnedByOther ${first.name}`],
     ]);
     expect((await admin().get(target))["data"]).toEqual({ from: "one" });
-    await eventually("its owner puts them back", async () => {
+    await eventually("the owner restores the labels", async () => {
       await first.pass();
       return labelOf(await admin().get(target), "lockstep.dev/stack") === first.name;
     });

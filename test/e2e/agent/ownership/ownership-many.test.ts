@@ -5,6 +5,7 @@ import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { comparableText, entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
@@ -30,10 +31,15 @@ async function applyAs(as: string, target: Target, fields: JsonObject): Promise<
 }
 
 describeReal("Several foreign managers at once", () => {
-  test.each([
-    { what: "the allowed one updates", isApply: false },
-    { what: "the allowed one applies", isApply: true },
-  ])(
+  test.each(
+    sampleRows(
+      [
+        { what: "the allowed one updates", isApply: false },
+        { what: "the allowed one applies", isApply: true },
+      ],
+      ({ isApply }) => isApply,
+    ),
+  )(
     "three foreign entries in any position are reverted and the allowed entry stays when $what",
     async ({ isApply }) => {
       const paths = "['/data/kept']";

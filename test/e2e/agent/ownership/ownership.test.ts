@@ -18,6 +18,7 @@ import {
   entryOf,
   ownersOf,
 } from "../../../support/ownership/managed-fields.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
 import {
   openTestStack,
@@ -153,34 +154,45 @@ describeReal("Foreign field managers", () => {
     expect(await writesSince(stack, mark)).toEqual([]);
   });
 
-  test.each([
-    {
-      how: "an update",
-      manager: "kubectl-set Update",
-      change: async ({ namespace }: Target) =>
-        runKubectl(["set", "image", "deployment/web", "web=web:6.6.6", `--namespace=${namespace}`]),
-    },
-    {
-      how: "a forced apply",
-      manager: "pusher Apply",
-      change: async ({ namespace }: Target) =>
-        runKubectl(
-          [
-            "apply",
-            "--server-side",
-            "--force-conflicts",
-            "--field-manager=pusher",
-            "--filename=-",
-            `--namespace=${namespace}`,
-          ],
-          {
-            input: JSON.stringify(
-              deployment("web", { pod: { containers: [{ name: "web", image: "web:6.6.6" }] } }),
+  test.each(
+    sampleRows(
+      [
+        {
+          how: "an update",
+          manager: "kubectl-set Update",
+          change: async ({ namespace }: Target) =>
+            runKubectl([
+              "set",
+              "image",
+              "deployment/web",
+              "web=web:6.6.6",
+              `--namespace=${namespace}`,
+            ]),
+        },
+        {
+          how: "a forced apply",
+          manager: "pusher Apply",
+          change: async ({ namespace }: Target) =>
+            runKubectl(
+              [
+                "apply",
+                "--server-side",
+                "--force-conflicts",
+                "--field-manager=pusher",
+                "--filename=-",
+                `--namespace=${namespace}`,
+              ],
+              {
+                input: JSON.stringify(
+                  deployment("web", { pod: { containers: [{ name: "web", image: "web:6.6.6" }] } }),
+                ),
+              },
             ),
-          },
-        ),
-    },
-  ])(
+        },
+      ],
+      ({ how }) => how === "a forced apply",
+    ),
+  )(
     "a value changed by $how is reverted, and the other manager loses ownership",
     async ({ manager, change }) => {
       const stack = await openSynced([WEB]);

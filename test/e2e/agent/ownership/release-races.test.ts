@@ -16,6 +16,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { type Interposed, interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
@@ -67,7 +68,12 @@ async function writeAsOthers(target: Target): Promise<void> {
 }
 
 describeReal("A second writer between two requests of a release", () => {
-  test.each(["beforeRead", "beforePatch", "afterPatch"] as const)(
+  test.each(
+    sampleRows(
+      ["beforeRead", "beforePatch", "afterPatch"] as const,
+      (point) => point === "beforePatch",
+    ),
+  )(
     "%s: our entry and labels are removed, and all values and other entries stay",
     async (point) => {
       const { stack, target } = await openSky();
@@ -204,7 +210,7 @@ describeReal("Cleanup of the agent's namespace", () => {
     expect(entriesOf(await admin().get(targetIn(before.namespace, SKY)))).not.toContain(
       "lockstep Apply",
     );
-    await eventually("its own parents are gone", async () => {
+    await eventually("its state ConfigMaps are deleted", async () => {
       const maps = await admin().list({ apiVersion: "v1", kind: "ConfigMap", namespace });
       return maps.filter((each) => valueAt(each, "metadata", "name") !== CA).length === 1
         ? true

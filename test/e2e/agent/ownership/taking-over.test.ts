@@ -13,6 +13,7 @@ import {
 } from "../../../support/manifests/kube-manifests.ts";
 import { EARLIER_TOOLS } from "../../../support/ownership/earlier-tools.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
@@ -53,7 +54,12 @@ function agentIn({ conditions }: ObjectStatus): string {
 }
 
 describeReal("Taking over", () => {
-  test.each(EARLIER_TOOLS)(
+  test.each(
+    sampleRows(
+      EARLIER_TOOLS,
+      ({ name }) => name === "kubectl apply" || name.startsWith("Argo CD (server-side"),
+    ),
+  )(
     "from $name: the plan reports it, no pod restarts, and the tool's marks and dropped fields are removed",
     async ({ agent, manager, marks, ...tool }) => {
       const namespace = await freshNamespace();
@@ -133,7 +139,7 @@ describeReal("Taking over", () => {
     const enforced = await openTestStack({ like: stack, config: [] });
     expect((await enforced.sync()).objects.map(agentIn)).toEqual([""]);
     await flux?.install(namespace, SKY);
-    const again = await passUntil(enforced, "it is named", ({ objects }) =>
+    const again = await passUntil(enforced, "the condition is reported", ({ objects }) =>
       objects.some((each) => agentIn(each) !== ""),
     );
     expect(again.objects.map(agentIn)).toEqual([reported.replace("manages", "still manages")]);

@@ -15,6 +15,7 @@ import {
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { widgetDefinition } from "../../../support/manifests/widget-definition.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 /** Fields that were set by hand and that Git does not have. */
@@ -35,32 +36,37 @@ function widgetsOf(group: string, names: JsonObject): JsonObject {
 }
 
 describeReal("The first sync of a manually created object", () => {
-  test.each([
-    {
-      how: "kubectl apply",
-      make: async (body: JsonObject, where: string) =>
-        runKubectl(["apply", "--filename=-", where], { input: JSON.stringify(body) }),
-    },
-    {
-      how: "kubectl create and replace",
-      make: async (body: JsonObject, where: string) => {
-        await runKubectl(["create", "--filename=-", where], { input: JSON.stringify(body) });
-        await runKubectl(["replace", "--filename=-", where], {
-          input: JSON.stringify(marked(body, { labels: { replaced: "yes" } })),
-        });
-      },
-    },
-    {
-      how: "our own name, by update",
-      make: async (body: JsonObject, where: string) => {
-        const [, namespace = ""] = where.split("=");
-        await admin().create(
-          { ...body, metadata: { name: textAt(body, "metadata", "name") ?? "", namespace } },
-          { as: "lockstep" },
-        );
-      },
-    },
-  ])(
+  test.each(
+    sampleRows(
+      [
+        {
+          how: "kubectl apply",
+          make: async (body: JsonObject, where: string) =>
+            runKubectl(["apply", "--filename=-", where], { input: JSON.stringify(body) }),
+        },
+        {
+          how: "kubectl create and replace",
+          make: async (body: JsonObject, where: string) => {
+            await runKubectl(["create", "--filename=-", where], { input: JSON.stringify(body) });
+            await runKubectl(["replace", "--filename=-", where], {
+              input: JSON.stringify(marked(body, { labels: { replaced: "yes" } })),
+            });
+          },
+        },
+        {
+          how: "our own name, by update",
+          make: async (body: JsonObject, where: string) => {
+            const [, namespace = ""] = where.split("=");
+            await admin().create(
+              { ...body, metadata: { name: textAt(body, "metadata", "name") ?? "", namespace } },
+              { as: "lockstep" },
+            );
+          },
+        },
+      ],
+      ({ how }) => how === "kubectl apply",
+    ),
+  )(
     "a field set by $how that Git lacks is removed, and server-allocated values stay",
     async ({ make }) => {
       const stack = await openTestStack();

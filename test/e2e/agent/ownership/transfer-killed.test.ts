@@ -4,6 +4,7 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
 import { type Interposed, interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -49,7 +50,7 @@ const SCENARIOS: readonly Scenario[] = [
 ];
 
 describeReal("An agent that is killed during a revert", () => {
-  test.each(SCENARIOS)(
+  test.each(sampleRows(SCENARIOS, ({ what }) => what.includes("Git drops")))(
     "$what: wherever the agent is killed, the next one reaches the same state and settles",
     async (scenario) => {
       const ends = await Promise.all(MOMENTS.map(async (moment) => endOf(scenario, moment)));

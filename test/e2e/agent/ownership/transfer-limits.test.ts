@@ -59,6 +59,50 @@ async function drop(stack: TestStack, target: Target, data: JsonObject = {}): Pr
   return admin().get(target);
 }
 
+/** Unusual entries of `managedFields` that the server accepts. */
+const ODD_ENTRIES: readonly {
+  readonly what: string;
+  readonly oddEntry: JsonObject;
+  /** The dropped field stays, because ownership through a subresource is not transferred. */
+  readonly keepsField?: boolean;
+}[] = [
+  {
+    what: "a path element of a future server version",
+    oddEntry: entry("later", { "x:what": {}, "f:data": { "f:gone": {} } }),
+  },
+  {
+    what: "a number that JavaScript cannot represent",
+    oddEntry: entry("precise", { "f:data": { "v:9007199254740993": {} } }),
+  },
+  {
+    what: "unsorted list keys on a map",
+    oddEntry: entry("keyed", { "f:data": { 'k:{"z":1, "a":[null,true]}': { ".": {} } } }),
+  },
+  { what: "an index", oddEntry: entry("indexed", { "f:data": { "i:0": {} } }) },
+  {
+    what: "an empty name and a non-Latin name",
+    oddEntry: entry("", { "f:data": { "f:": {}, "f:ключ": {} } }),
+  },
+  {
+    what: "fields that the kind does not have",
+    oddEntry: entry("lost", { "f:spec": { "f:nowhere": { "f:deep": {} } } }),
+  },
+  { what: "no field at all", oddEntry: entry("empty", {}) },
+  {
+    what: "an unserved version",
+    oddEntry: entry(
+      "old",
+      { "f:data": { "f:two": {} } },
+      { apiVersion: "v0", operation: "Update" },
+    ),
+  },
+  {
+    what: "an unknown subresource",
+    keepsField: true,
+    oddEntry: entry("sub", { "f:data": { "f:two": {} } }, { subresource: "unheard-of" }),
+  },
+];
+
 describeReal("Ownership at its limits", () => {
   test("a dropped field with many co-owners is removed, with each of their additions", async () => {
     const { stack, target } = await openWith();
@@ -89,58 +133,43 @@ describeReal("Ownership at its limits", () => {
     expect(entriesOf(after)).toEqual(["lockstep Apply"]);
   });
 
-  test.each<{ what: string; strange: JsonObject; isHolding?: boolean }>([
-    {
-      what: "an element of a later server",
-      strange: entry("later", { "x:what": {}, "f:data": { "f:gone": {} } }),
-    },
-    {
-      what: "a number that JavaScript cannot keep",
-      strange: entry("precise", { "f:data": { "v:9007199254740993": {} } }),
-    },
-    {
-      what: "keys out of order, of a list that is none",
-      strange: entry("keyed", { "f:data": { 'k:{"z":1, "a":[null,true]}': { ".": {} } } }),
-    },
-    { what: "an index", strange: entry("indexed", { "f:data": { "i:0": {} } }) },
-    {
-      what: "an empty name and a name of another script",
-      strange: entry("", { "f:data": { "f:": {}, "f:ключ": {} } }),
-    },
-    {
-      what: "the fields of something else",
-      strange: entry("lost", { "f:spec": { "f:nowhere": { "f:deep": {} } } }),
-    },
-    { what: "no field at all", strange: entry("empty", {}) },
-    {
-      what: "an unserved version",
-      strange: entry(
-        "old",
-        { "f:data": { "f:two": {} } },
-        { apiVersion: "v0", operation: "Update" },
-      ),
-    },
-    {
-      what: "an unknown subresource",
-      isHolding: true,
-      strange: entry("sub", { "f:data": { "f:two": {} } }, { subresource: "unheard-of" }),
-    },
-  ])(
-    "an entry with $what stays unchanged when a co-owned field is removed",
-    async ({ strange, isHolding }) => {
-      const { stack, target } = await openWith();
-      const peer = entry("peer", { "f:data": { "f:two": {} } });
-      const before = await writeEntries(target, (present) => [...present, peer, strange]);
+  test("unusual entries stay unchanged when a co-owned field is removed", async () => {
+    const stack = await openTestStack();
+    const rows = ODD_ENTRIES.map((row, index) => ({
+      ...row,
+      target: targetIn(stack.namespace, settings(`odd-${index}`, {})),
+    }));
+    async function commit(data: JsonObject): Promise<void> {
+      await stack.commit(manifestFiles(...rows.map(({ target }) => settings(target.name, data))));
+    }
+    await commit({ one: "1", two: "2" });
+    await stack.sync();
+    const peer = entry("peer", { "f:data": { "f:two": {} } });
+    const forgedRows = await Promise.all(
+      rows.map(async (row) => ({
+        ...row,
+        before: await writeEntries(row.target, (entries) => [...entries, peer, row.oddEntry]),
+      })),
+    );
 
-      const after = await drop(stack, target);
+    await commit({ one: "1" });
+    await untilSeen(stack, ...rows.map(({ target }) => target));
+    expect(await stack.sync()).toMatchObject({ inSync: true, refusals: [] });
 
-      // Ownership through a subresource is not transferred.
-      expect(after["data"]).toEqual(isHolding === true ? { one: "1", two: "2" } : { one: "1" });
+    for (const { what, target, before, keepsField } of forgedRows) {
+      const after = await admin().get(target);
+      expect
+        .soft(after["data"], what)
+        .toEqual(keepsField === true ? { one: "1", two: "2" } : { one: "1" });
       const others = entriesOf(before).filter((name) => !/^(?:peer|lockstep) /.test(name));
-      expect(entriesOf(after).toSorted()).toEqual([...others, "lockstep Apply"].toSorted());
-      for (const name of others) expect(entryOf(after, name)).toEqual(entryOf(before, name));
-    },
-  );
+      expect
+        .soft(entriesOf(after).toSorted(), what)
+        .toEqual([...others, "lockstep Apply"].toSorted());
+      for (const name of others) {
+        expect.soft(entryOf(after, name), what).toEqual(entryOf(before, name));
+      }
+    }
+  });
 
   test.each(["beforePatch", "beforeApply"] as const)(
     "%s: an object that is deleted between the read and the write is recreated",

@@ -4,6 +4,7 @@ import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -17,7 +18,12 @@ async function applyAs(as: string, { namespace = "", name }: Target, data: JsonO
 }
 
 describeReal("A second writer between two requests", () => {
-  test.each(["beforeDryRun", "beforeProbe", "beforePatch", "beforeApply", "afterApply"] as const)(
+  test.each(
+    sampleRows(
+      ["beforeDryRun", "beforeProbe", "beforePatch", "beforeApply", "afterApply"] as const,
+      (point) => point === "beforePatch" || point === "beforeApply",
+    ),
+  )(
     "%s: dropped fields and the writer's additions are removed, and allowed fields stay",
     async (point) => {
       const armed: Target[] = [];

@@ -9,16 +9,22 @@ import {
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 const SKY = settings("sky", { day: "blue" });
 
 describeReal("A webhook that removes our labels", () => {
-  test.each([
-    { what: "all of them", path: "/metadata/labels" },
-    { what: "that of the ApplySet", path: "/metadata/labels/applyset.kubernetes.io~1part-of" },
-  ])(
+  test.each(
+    sampleRows(
+      [
+        { what: "all labels", path: "/metadata/labels" },
+        { what: "the ApplySet label", path: "/metadata/labels/applyset.kubernetes.io~1part-of" },
+      ],
+      ({ what }) => what === "the ApplySet label",
+    ),
+  )(
     "$what: the object is applied once, with a warning that it will not be pruned",
     async ({ path }) => {
       const stack = await openTestStack();
