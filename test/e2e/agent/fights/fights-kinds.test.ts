@@ -11,6 +11,7 @@ import {
   reconcile,
 } from "../../../support/drift/fight-fixture.ts";
 import { idIn, service, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 
 const BUDGET = ["fights: { budget: 3 }"];
 
@@ -35,7 +36,7 @@ const SPECLESS: readonly {
     path: "/data/sky",
   },
   {
-    what: "a key that Git has not of a ConfigMap",
+    what: "an added ConfigMap key",
     manifest: settings("colours", { sky: "blue" }),
     patch: (round) => ({ data: { sea: `green-${round}` } }),
     path: "/data/sea",
@@ -55,13 +56,13 @@ const SPECLESS: readonly {
     path: "/metadata/labels/team",
   },
   {
-    what: "an annotation that Git has not",
+    what: "an added annotation",
     manifest: service("web"),
     patch: (round) => ({ metadata: { annotations: { note: `green-${round}` } } }),
     path: "/metadata/annotations/note",
   },
   {
-    what: "a label that is taken away",
+    what: "a removed label",
     manifest: service("web", {}, { labels: { team: "blue" } }),
     patch: () => ({ metadata: { labels: { team: null } } }),
     path: "/metadata/labels/team",
@@ -69,38 +70,40 @@ const SPECLESS: readonly {
 ];
 
 describeReal("Fights over any kind", () => {
-  test.each(SPECLESS)(
-    "$what: the fight uses up its budget, slows down, is reported and ends",
-    async (row) => {
-      const fixture = await openFight([row.manifest], { config: BUDGET });
-      const target = targetIn(fixture.stack.namespace, row.manifest);
-      const id = idIn(fixture.stack.namespace, row.manifest);
-      const counts: number[] = [];
-      for (let round = 0; round < 5; round += 1) {
-        const move = { as: "rival", patch: row.patch(round) };
-        counts.push((await changeAndReconcile(fixture, target, move)).writes.length);
-      }
-      expect(counts.map((count) => count > 0)).toEqual([true, true, true, false, false]);
-      // A removal leaves no entry in `managedFields`.
-      const isRemoval = row.what.endsWith("taken away");
-      expect(briefFights(fixture.stack.stack.status.fights)).toEqual([
-        `${row.path} by ${isRemoval ? "" : "rival"}: 3, contested`,
-      ]);
-      expect(contestOf(fixture.stack.stack.status, id)).toMatch(
-        isRemoval ? /^an unknown field manager changed / : /^rival changed /,
-      );
+  test.each(
+    sampleRows(
+      SPECLESS,
+      ({ what }) => what === "an added ConfigMap key" || what === "a removed label",
+    ),
+  )("$what: the fight uses up its budget, slows down, is reported and ends", async (row) => {
+    const fixture = await openFight([row.manifest], { config: BUDGET });
+    const target = targetIn(fixture.stack.namespace, row.manifest);
+    const id = idIn(fixture.stack.namespace, row.manifest);
+    const counts: number[] = [];
+    for (let round = 0; round < 5; round += 1) {
+      const move = { as: "rival", patch: row.patch(round) };
+      counts.push((await changeAndReconcile(fixture, target, move)).writes.length);
+    }
+    expect(counts.map((count) => count > 0)).toEqual([true, true, true, false, false]);
+    // A removal leaves no entry in `managedFields`.
+    const isRemoval = row.what === "a removed label";
+    expect(briefFights(fixture.stack.stack.status.fights)).toEqual([
+      `${row.path} by ${isRemoval ? "" : "rival"}: 3, contested`,
+    ]);
+    expect(contestOf(fixture.stack.stack.status, id)).toMatch(
+      isRemoval ? /^an unknown field manager changed / : /^rival changed /,
+    );
 
-      fixture.clock.move(MINUTE_MS);
-      expect((await reconcile(fixture, target)).writes.length).toBeGreaterThan(0);
-      fixture.clock.move(10 * MINUTE_MS);
-      const over = await reconcile(fixture, target);
-      expect([over.writes, over.status.inSync, contestOf(over.status, id)]).toEqual([
-        [],
-        true,
-        undefined,
-      ]);
-    },
-  );
+    fixture.clock.move(MINUTE_MS);
+    expect((await reconcile(fixture, target)).writes.length).toBeGreaterThan(0);
+    fixture.clock.move(10 * MINUTE_MS);
+    const over = await reconcile(fixture, target);
+    expect([over.writes, over.status.inSync, contestOf(over.status, id)]).toEqual([
+      [],
+      true,
+      undefined,
+    ]);
+  });
 
   test("fights over same-named kinds of different groups are counted separately", async () => {
     const group = `w5-${Date.now().toString(36)}.test.lockstep.dev`;

@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import { textAt } from "../../../../src/core/model/object/json.ts";
-import { setLeader } from "../../../support/agent/leadership.ts";
-import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
+import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
@@ -52,7 +51,7 @@ async function restart(fixture: FightFixture): Promise<FightFixture> {
 }
 
 describeReal("Fights and restarts", () => {
-  test("a restart during a fight writes nothing, and keeps the count, managers and rate limit", async () => {
+  test("a restart during a fight writes nothing, and keeps the count, managers, rate limit and Event series", async () => {
     const before = await openFight([COLOURS, CALM]);
     const target = targetIn(before.stack.namespace, COLOURS);
     const id = idIn(before.stack.namespace, COLOURS);
@@ -63,7 +62,11 @@ describeReal("Fights and restarts", () => {
 
     const mark = await auditMark();
     const after = await restart(before);
-    await passUntil(after.stack, "it has looked", ({ objects }) => objects.length === 2);
+    await passUntil(
+      after.stack,
+      "the first pass has finished",
+      ({ objects }) => objects.length === 2,
+    );
     await passes(after.stack, 5);
     expect(await objectWrites(after.stack, mark)).toEqual([]);
     expect(briefFights(after.stack.stack.status.fights)).toEqual([
@@ -81,53 +84,13 @@ describeReal("Fights and restarts", () => {
     expect(briefFights(after.stack.stack.status.fights)).toEqual([
       "/data/sky by painter: 7, contested",
     ]);
-  });
-
-  test("a restart after a fight writes nothing, and keeps the history", async () => {
-    const before = await openFight([COLOURS, CALM]);
-    const target = targetIn(before.stack.namespace, COLOURS);
-    for (let round = 1; round <= 5; round += 1) {
-      await paint(before, target, `grey-${round}`);
-    }
-    await untilPersisted(before);
-    before.clock.move(20 * MINUTE_MS);
-    await passes(before.stack, 2);
-
-    const after = await restart(before);
-    const mark = await auditMark();
-    await passUntil(after.stack, "it is in sync", ({ inSync }) => inSync);
-    await passes(after.stack, 20);
-    expect(await objectWrites(after.stack, mark)).toEqual([]);
-    expect(briefFights(after.stack.stack.status.fights)).toEqual(["/data/sky by painter: 5"]);
-    expect(after.stack.stack.status.objects.map(({ conditions }) => conditions)).toEqual([[], []]);
-
-    // The status of the first passes is stored only after a second.
-    after.clock.move(1_000);
-    await passes(after.stack, 2);
-    const quiet = await auditMark();
-    after.clock.move(MINUTE_MS);
-    await passes(after.stack, 5);
-    const asked = await auditSince(quiet, { user: after.stack.user.name });
-    expect(asked.filter(({ verb }) => verb !== "watch")).toEqual([]);
-  });
-
-  test("a standby agent continues with the leader's fight counts", async () => {
-    const holder = await openFight([COLOURS]);
-    const target = targetIn(holder.stack.namespace, COLOURS);
-    const watcher: FightFixture = {
-      clock: holder.clock,
-      stack: await openTestStack({ like: holder.stack, clock: holder.clock }),
-    };
-    setLeader(watcher.stack.stack, false);
-    await passUntil(watcher.stack, "it watches", ({ objects }) => objects.length === 1);
-    for (let round = 1; round <= 6; round += 1) {
-      await paint(holder, target, `grey-${round}`);
-    }
-    await untilPersisted(holder);
-    setLeader(watcher.stack.stack, true);
-    watcher.stack.stack.state.invalidate();
-    const { status, writes } = await reconcile(watcher, target);
-    expect(writes).toEqual([]);
-    expect(briefFights(status.fights)).toEqual(["/data/sky by painter: 5, contested"]);
+    const events = await admin().list({
+      apiVersion: "v1",
+      kind: "Event",
+      namespace: after.stack.namespace,
+    });
+    expect(events.filter((each) => textAt(each, "reason") === "Contested")).toMatchObject([
+      { count: 3, message: "painter changed data.sky 7 times: further reverts are rate-limited" },
+    ]);
   });
 });

@@ -18,9 +18,8 @@ import {
   reconcile,
 } from "../../../support/drift/fight-fixture.ts";
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
-import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { passes } from "../../../support/stack/follow-stack.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const ONE_WRITE = ["patch configmaps/colours 200"];
@@ -124,54 +123,6 @@ describeReal("Fights", () => {
     );
   });
 
-  test("new manager names and paths do not bypass the budget, and each manager is named", async () => {
-    const sky = await openSky(["fights: { budget: 2 }"]);
-    const { clock, id } = sky;
-    const written: number[] = [];
-    for (let round = 0; round < 12; round += 1) {
-      const patch = { data: { [`cloud-${round}`]: "white" } };
-      const { writes } = await changeAndReconcile(sky, sky.target, {
-        as: `painter-${round}`,
-        patch,
-      });
-      written.push(writes.length);
-    }
-    // An object's budget is four times a path's. Reverting an addition takes a transfer and an
-    // apply.
-    expect(written).toEqual([2, 2, 2, 2, 2, 2, 2, 2, 0, 0, 0, 0]);
-    const held = await reconcile(sky, sky.target);
-    expect(contestOf(held.status, id)).toMatch(
-      /painter-0 and .*painter-11 changed the whole object/,
-    );
-    expect(held.status.drift.filter(({ action }) => action === "contested")).toHaveLength(4);
-
-    clock.move(MINUTE_MS);
-    expect((await reconcile(sky, sky.target)).writes).toHaveLength(2);
-    const { data } = await admin().get(sky.target);
-    expect(data).toEqual({ sky: "blue" });
-  });
-
-  test("with onBudget: stop, reverts pause until the path is unchanged for the window", async () => {
-    const sky = await openSky(["fights: { onBudget: stop }"]);
-    const { clock, id, stack } = sky;
-    await spend(sky);
-    for (const minutes of [0, 5, 60]) {
-      clock.move(minutes * MINUTE_MS);
-      const { writes, status } = await paint(sky, `grey-${minutes}`);
-      expect(writes).toEqual([]);
-      expect(contestOf(status, id)).toContain("reverts are paused");
-      expect(status.drift[0]).toMatchObject({ action: "contested" });
-      expect(status.drift[0]).not.toHaveProperty("nextRevertAt");
-    }
-    expect(briefFights(stack.stack.status.fights)).toEqual([
-      "/data/sky by painter: 5, contested, stopped",
-    ]);
-    await paint(sky, "blue", "peacemaker");
-    clock.move(10 * MINUTE_MS);
-    expect(contestOf((await reconcile(sky, sky.target)).status, id)).toBeUndefined();
-    expect((await paint(sky, "red")).writes).toEqual(ONE_WRITE);
-  });
-
   test("with onBudget: stop, images and Roles are still reverted", async () => {
     const role: JsonObject = {
       apiVersion: "rbac.authorization.k8s.io/v1",
@@ -221,59 +172,5 @@ describeReal("Fights", () => {
       fixture.clock.move(MINUTE_MS);
       expect((await reconcile(fixture, target)).writes.length).toBeGreaterThan(0);
     }
-  });
-
-  test("a revert of another field or a new commit also reverts the contested field, and counts", async () => {
-    const sky = await openSky();
-    const { stack, target, clock } = sky;
-    await spend(sky);
-    expect((await paint(sky, "grey")).writes).toEqual([]);
-    await runKubectl([
-      "label",
-      "configmap",
-      "colours",
-      "team=red",
-      `--namespace=${stack.namespace}`,
-    ]);
-    const { writes, status } = await reconcile(sky, target);
-    expect(writes).toHaveLength(2);
-    expect(await skyOf(sky)).toBe("blue");
-    expect(briefFights(status.fights)).toEqual(["/data/sky by painter: 6, contested"]);
-
-    const held = await paint(sky, "grey");
-    const dueMs = Date.parse(held.status.drift[0]?.nextRevertAt ?? "");
-    expect(Math.round((dueMs - clock.now()) / MINUTE_MS)).toBe(2);
-    await stack.commit({
-      "0/configmap-colours.yaml":
-        "{apiVersion: v1, kind: ConfigMap, metadata: {name: colours}, data: {sky: blue, sea: deep}}",
-    });
-    expect((await reconcile(sky, target)).writes).toEqual(ONE_WRITE);
-    expect(await skyOf(sky)).toBe("blue");
-    expect(briefFights(stack.stack.status.fights)).toEqual(["/data/sky by painter: 7, contested"]);
-  });
-
-  test("an object that is deleted repeatedly is recreated at a slower rate", async () => {
-    const sky = await openSky(["fights: { budget: 2 }"]);
-    const { stack, clock, id } = sky;
-    for (let round = 0; round < 2; round += 1) {
-      await admin().delete(sky.target);
-      await passUntil(stack, "it is made again", ({ fights, drift }) =>
-        round === 0 ? drift.length > 0 : fights.length > 0,
-      );
-    }
-    expect(await skyOf(sky)).toBe("blue");
-    await admin().delete(sky.target);
-    const held = await passUntil(
-      stack,
-      "it is missed",
-      ({ drift }) => drift[0]?.action === "contested",
-    );
-    expect(held.drift[0]).toMatchObject({ id, class: "missing", action: "contested" });
-    expect(briefFights(held.fights)).toEqual([" by : 2, contested"]);
-    await passes(stack, 3);
-    expect(await admin().find(sky.target)).toBeUndefined();
-    clock.move(MINUTE_MS);
-    await stack.pass();
-    expect(await skyOf(sky)).toBe("blue");
   });
 });

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { installWebhook } from "../../../support/cluster/mutating-webhook.ts";
-import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import {
   changeAndReconcile,
   contestOf,
@@ -11,8 +11,8 @@ import {
   openFight,
 } from "../../../support/drift/fight-fixture.ts";
 import { deployment, idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
-import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 /** An allowed manager whose writes trigger the webhook. */
 const TUNER = "tuner";
@@ -20,7 +20,8 @@ const TUNED = [
   `ownership: { allow: [{ manager: ${TUNER}, paths: ['/metadata/annotations'] }] }`,
   "fights: { budget: 2 }",
 ];
-const WRITES = 12;
+/** Twice the budget. */
+const WRITES = 4;
 
 const REWRITES: readonly {
   readonly what: string;
@@ -54,25 +55,28 @@ async function tune(fixture: FightFixture, manifest: JsonObject): Promise<void> 
     expect([status.fights, status.drift]).toEqual([[], []]);
     expect(contestOf(status, id)).toBeUndefined();
   }
-  await passUntil(fixture.stack, "it is in sync", ({ inSync }) => inSync);
+  await passUntil(fixture.stack, "the stack is in sync", ({ inSync }) => inSync);
 }
 
 describeReal("Not a fight", () => {
-  test.each(REWRITES)("a webhook that $what causes no fight or loop", async ({ data, stored }) => {
-    const { namespace } = await openTestStack();
-    await install(namespace, stored);
-    const manifest = settings("web", data);
-    const fixture = await openFight([manifest], { namespace, config: TUNED });
-    const { data: live } = await admin().get(targetIn(namespace, manifest));
-    expect(live).toEqual(stored);
+  test.each(sampleRows(REWRITES, ({ data }) => "mode" in data))(
+    "a webhook that $what causes no fight or loop",
+    async ({ data, stored }) => {
+      const namespace = await freshNamespace();
+      await install(namespace, stored);
+      const manifest = settings("web", data);
+      const fixture = await openFight([manifest], { namespace, config: TUNED });
+      const { data: live } = await admin().get(targetIn(namespace, manifest));
+      expect(live).toEqual(stored);
 
-    await tune(fixture, manifest);
-    const mark = await auditMark();
-    await passes(fixture.stack, 20);
-    expect(await objectWrites(fixture.stack, mark)).toEqual([]);
-  });
+      await tune(fixture, manifest);
+      const mark = await auditMark();
+      await passes(fixture.stack, 20);
+      expect(await objectWrites(fixture.stack, mark)).toEqual([]);
+    },
+  );
 
-  test.each(REWRITES)(
+  test.each(sampleRows(REWRITES, ({ data }) => "interval" in data))(
     "a later webhook that $what on a foreign write causes no fight or loop",
     async ({ data, stored }) => {
       const manifest = settings("web", data);
@@ -85,7 +89,7 @@ describeReal("Not a fight", () => {
   );
 
   test("a real fight is reported without the field that a webhook rewrites", async () => {
-    const { namespace } = await openTestStack();
+    const namespace = await freshNamespace();
     await install(namespace, { interval: "1m" });
     const manifest = settings("web", { interval: "60s", mode: "fast" });
     const fixture = await openFight([manifest], { namespace, config: TUNED });
@@ -97,6 +101,17 @@ describeReal("Not a fight", () => {
     expect(fixture.stack.stack.status.fights).toMatchObject([
       { path: "/data/mode", managers: ["rival"], count: 2, contested: true },
     ]);
+  });
+
+  test("writes that change no value are not a fight", async () => {
+    const manifest = settings("web", { mode: "fast" });
+    const fixture = await openFight([manifest], { config: TUNED });
+    const target = targetIn(fixture.stack.namespace, manifest);
+    for (let round = 0; round < WRITES; round += 1) {
+      const change = { as: `peer-${round % 3}`, patch: { data: { mode: "fast" } } };
+      const { writes, status } = await changeAndReconcile(fixture, target, change);
+      expect([writes, status.fights]).toEqual([[], []]);
+    }
   });
 
   test("server defaults and a constantly changing status cause no fight or write", async () => {

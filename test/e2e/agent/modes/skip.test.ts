@@ -23,7 +23,7 @@ import {
 } from "../../../support/plan/skip-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { resumeShortlyBefore } from "../../../support/stack/deadline.ts";
-import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -96,7 +96,7 @@ describeReal("Skip", () => {
   test("removing the label resumes enforcement through the watch alone", async () => {
     const stack = await openSky({ config: ['schedule: "0 0 1 1 *"'] });
     stack.start();
-    await stack.until("it looks", ({ inSync }) => inSync);
+    await stack.until("the stack is in sync", ({ inSync }) => inSync);
     await skipAndPaint(stack);
     await stack.until("it is skipped", () => skyStatus(stack)?.phase === "Skipped");
     await label(skyIn(stack), `${SKIP}-`);
@@ -111,7 +111,7 @@ describeReal("Skip", () => {
     const clock = movableClock();
     const stack = await openSky({ clock, config: ['schedule: "0 0 1 1 *"'] });
     stack.start();
-    await stack.until("it looks", ({ inSync }) => inSync);
+    await stack.until("the stack is in sync", ({ inSync }) => inSync);
     const until = inSeconds(600);
     await annotate(skyIn(stack), `${UNTIL}=${until}`);
     await skipAndPaint(stack);
@@ -122,47 +122,10 @@ describeReal("Skip", () => {
     expect(clock.now()).toBeGreaterThanOrEqual(Date.parse(until));
     const live = await admin().get(skyIn(stack));
     expect(labelOf(live, SKIP)).toBe("true");
-    await stack.until("it says so", () => notesOf(stack, "SkipIgnored").length > 0);
+    await stack.until("the expiry is reported", () => notesOf(stack, "SkipIgnored").length > 0);
     expect(notesOf(stack, "SkipIgnored")).toEqual([
       `its skip expired at ${until}; remove label ${SKIP}`,
     ]);
-  });
-
-  test("an invalid skip-until does not end the skip, and is reported", async () => {
-    const stack = await openSky();
-    await stack.pass();
-    await annotate(skyIn(stack), `${UNTIL}=tomorrow`);
-    await skipAndPaint(stack);
-    const mark = await auditMark();
-    await passes(stack, 2);
-    expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([]);
-    expect(notesOf(stack, "Skipped").join()).toContain(
-      `annotation ${UNTIL} is "tomorrow", which is not an RFC 3339 time`,
-    );
-  });
-
-  test.each(["yes", "True"])("the value %s skips nothing, and is reported", async (value) => {
-    const stack = await openSky();
-    await stack.pass();
-    await skipAndPaint(stack, `${SKIP}=${value}`);
-    await passUntil(stack, "it is reverted", ({ inSync }) => inSync);
-    expect(await colourOf(stack)).toBe("blue");
-    expect(notesOf(stack, "SkipIgnored")).toEqual([
-      `label ${SKIP} is "${value}"; set it to "true" to skip the object`,
-    ]);
-    expect(labelOf(await admin().get(skyIn(stack)), SKIP)).toBe(value);
-  });
-
-  test("allowSkip: false ignores the label and reports that", async () => {
-    const stack = await openSky({ config: ["allowSkip: false"] });
-    await stack.pass();
-    await skipAndPaint(stack);
-    await passUntil(stack, "it is reverted", ({ inSync }) => inSync);
-    expect(await colourOf(stack)).toBe("blue");
-    expect(notesOf(stack, "SkipIgnored")).toEqual([
-      `label ${SKIP} is ignored, because skipping is disabled (allowSkip: false)`,
-    ]);
-    expect(labelOf(await admin().get(skyIn(stack)), SKIP)).toBe("true");
   });
 
   test("a label that is set between the decision and the write prevents the write", async () => {
@@ -184,24 +147,5 @@ describeReal("Skip", () => {
     await passes(stack, 2);
     expect((await writesSince(stack, mark)).map(briefEntry)).toEqual(["patch configmaps/sky 409"]);
     expect([await colourOf(stack), skyStatus(stack)?.phase]).toEqual(["blue", "Skipped"]);
-  });
-
-  test("a custom label skips once it is listed in skipLabels", async () => {
-    const stack = await openSky();
-    await stack.pass();
-    await skipAndPaint(stack, "example.org/hands-off=true");
-    await passUntil(stack, "the unknown label goes like any other", ({ inSync }) => inSync);
-    expect(labelOf(await admin().get(skyIn(stack)), "example.org/hands-off")).toBeUndefined();
-    const config = ["skipLabels: [example.org/hands-off]"];
-    const reported = await openTestStack({ like: stack, config });
-    await reported.pass();
-    await skipAndPaint(reported, "example.org/hands-off=true");
-    const mark = await auditMark();
-    await passes(reported, 3);
-    expect((await writesSince(reported, mark)).map(briefEntry)).toEqual([]);
-    expect(skyStatus(reported)).toMatchObject({
-      phase: "Skipped",
-      skip: { label: "example.org/hands-off", by: "kubectl-label" },
-    });
   });
 });

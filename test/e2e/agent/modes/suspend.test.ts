@@ -47,7 +47,7 @@ describeReal("A suspended stack", () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(SKY));
     stack.start();
-    await stack.until("it is in sync", ({ inSync }) => inSync);
+    await stack.until("the stack is in sync", ({ inSync }) => inSync);
     const person = await openTestStack({ like: stack });
     await suspendStack(person.stack, { reason: "freeze", until: "" });
     await stack.until("it is seen", ({ suspended }) => suspended?.reason === "freeze");
@@ -63,7 +63,10 @@ describeReal("A suspended stack", () => {
     expect(await colourOf(stack)).toBe("blue");
 
     await suspendStack(person.stack, undefined);
-    await stack.until("it goes on", ({ inSync, suspended }) => inSync && suspended === undefined);
+    await stack.until(
+      "the stack resumes",
+      ({ inSync, suspended }) => inSync && suspended === undefined,
+    );
     expect(await colourOf(stack)).toBe("grey");
   });
 
@@ -80,7 +83,7 @@ describeReal("A suspended stack", () => {
     expect(later.stack.status.suspended).toBeDefined();
     expect(await colourOf(later)).toBe("blue");
     await resumeShortlyBefore(later, clock, until);
-    await later.until("it goes on", ({ inSync }) => inSync);
+    await later.until("the stack resumes", ({ inSync }) => inSync);
     expect(await colourOf(later)).toBe("grey");
   });
 });

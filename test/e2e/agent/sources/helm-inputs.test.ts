@@ -4,6 +4,7 @@ import type { ClusterPort } from "../../../../src/ports/cluster-port.ts";
 import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal, realCluster } from "../../../support/cluster/real-cluster.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { configMap, folderWith, runTool } from "../../../support/stack/render-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
@@ -129,7 +130,7 @@ describeReal("a chart that generates values", () => {
     });
   });
 
-  test.each(["helm", "helm3"] as const)(
+  test.each(sampleRows(["helm", "helm3"] as const, (helm) => helm === "helm"))(
     "taking over a release of %s restarts no pod and changes no Secret",
     async (helm) => {
       const stack = await openTestStack();

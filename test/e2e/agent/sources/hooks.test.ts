@@ -73,22 +73,7 @@ describeReal("A push webhook", () => {
     expect(answers.map(({ status }) => status)).toEqual([202, 401]);
     // A fetch for either of those would have preceded this one.
     await sendHook(port, { body: "{}", headers: gitlabHeaders(SECRET) });
-    await eventually("the repository is asked", () => asked() > before);
+    await eventually("the repository is fetched", () => asked() > before);
     expect(asked()).toBe(before + 1);
-  });
-
-  test("a hundred webhooks in a row are rate-limited, and the last push is fetched", async () => {
-    const { stack, port, asked } = await openHooked();
-    const before = asked();
-    const beganAt = Date.now();
-    for (let count = 0; count < 100; count += 1) {
-      await sendHook(port, { body: "{}", headers: gitlabHeaders(SECRET) });
-    }
-    const commit = await stack.commit(manifestFiles(settings("colours", { sky: "white" })));
-    await sendHook(port, { body: "{}", headers: gitlabHeaders(SECRET) });
-    await stack.until("the commit is seen", () => stack.stack.source.tip === commit);
-    // This limits a rate, so it holds on a machine of any speed.
-    const seconds = (Date.now() - beganAt) / 1_000;
-    expect(asked() - before).toBeLessThanOrEqual(4 * (seconds + 1) + 2);
   });
 });

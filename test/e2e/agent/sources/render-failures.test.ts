@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { makeRepository } from "../../../support/git/git-repository.ts";
 import { freePorts } from "../../../support/real/free-ports.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
 import { configMap, folderWith, runTool } from "../../../support/stack/render-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
@@ -24,20 +25,25 @@ async function unreachableDependency() {
 }
 
 describeReal("a commit that cannot be rendered", () => {
-  test.each([
-    [
-      "a template error",
-      async () => ({ "templates/bad.yaml": "\n{{ nope }}" }),
-      /templates\/bad\.yaml:2/,
-    ],
-    ["a wrong key", encryptedForOthers, /values\.yaml.*cannot be decrypted/],
-    ["an unreachable registry", unreachableDependency, /Chart\.yaml:5: cannot download/],
-    [
-      "a path out of the repository",
-      async () => ({ "templates/out.yaml": { symlink: "../../out.yaml" } }),
-      /leaves the repository/,
-    ],
-  ])(
+  test.each(
+    sampleRows(
+      [
+        [
+          "a template error",
+          async () => ({ "templates/bad.yaml": "\n{{ nope }}" }),
+          /templates\/bad\.yaml:2/,
+        ],
+        ["a wrong key", encryptedForOthers, /values\.yaml.*cannot be decrypted/],
+        ["an unreachable registry", unreachableDependency, /Chart\.yaml:5: cannot download/],
+        [
+          "a path out of the repository",
+          async () => ({ "templates/out.yaml": { symlink: "../../out.yaml" } }),
+          /leaves the repository/,
+        ],
+      ],
+      ([what]) => what === "a template error" || what === "a wrong key",
+    ),
+  )(
     "%s gives one error, prunes nothing, and leaves the last good revision enforced after a restart",
     async (_, breakIt, message) => {
       const folder = await folderWith({ "plain.yaml": "key: value\n" });

@@ -74,7 +74,7 @@ describeReal("variables", () => {
     const stack = await openTestStack({ config: FROM });
     await stack.commit(manifestFiles(ADDRESS));
     stack.start();
-    await stack.until("the source is missed", ({ problems }) =>
+    await stack.until("the missing ConfigMap is reported", ({ problems }) =>
       problems[0]?.where.endsWith("/vars"),
     );
     for (const DOMAIN of ["one.example", "two.example"]) {

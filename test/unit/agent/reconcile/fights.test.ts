@@ -1,0 +1,171 @@
+import { expect, test } from "vitest";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import { explainFight } from "../../../../src/core/report/messages/drift.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { setLeader } from "../../../support/agent/leadership.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+const A = "ConfigMap/shop/a";
+const OTHER_FILE = { "b.yaml": configMapText("b", "1") };
+const SKIP = "lockstep.dev/skip-reconciliation";
+const MINUTE_MS = 60_000;
+const FIVE_CHANGES = "rival changed data.x 5 times";
+
+/** Runs passes a second apart, because the state ConfigMap is written at most that often. */
+async function reconcile({ stack, clock }: FakeStack): Promise<StackStatus> {
+  for (let pass = 0; pass < 2; pass += 1) {
+    await clock.pass(1_000);
+    await stack.source.fetch();
+    await stack.pass();
+  }
+  return stack.status;
+}
+
+function edit({ cluster }: FakeStack, manager: string, patch: JsonObject): void {
+  cluster.put(editObject(cluster.objects.get(keyFrom(A)) ?? {}, manager, patch));
+}
+
+async function openSynced(config: readonly string[] = []): Promise<FakeStack> {
+  const fake = openFakeStack({ config });
+  fake.source.commit({ "a.yaml": configMapText("a", "1"), ...OTHER_FILE });
+  await reconcile(fake);
+  return fake;
+}
+
+/** Changes `data.x` repeatedly. The default budget allows five reverts. */
+async function fight(fake: FakeStack, changeCount: number): Promise<void> {
+  for (let change = 0; change < changeCount; change += 1) {
+    edit(fake, "rival", { data: { x: `rival-${change}` } });
+    await reconcile(fake);
+  }
+}
+
+async function openContested(): Promise<FakeStack> {
+  const fake = await openSynced();
+  await fight(fake, 6);
+  expect(conditionsOf(fake.stack.status)).toContain("Contested");
+  return fake;
+}
+
+function conditionsOf({ objects }: StackStatus): readonly string[] {
+  return objects.flatMap(({ conditions }) => conditions.map(({ type }) => type));
+}
+
+function writeCount({ cluster }: FakeStack): number {
+  return cluster.writes().filter((line) => line.endsWith(A)).length;
+}
+
+test("a restart after a fight writes nothing, and keeps the history", async () => {
+  const fake = await openSynced();
+  await fight(fake, 5);
+  await fake.clock.pass(20 * MINUTE_MS);
+  await reconcile(fake);
+  const countBefore = writeCount(fake);
+
+  const restarted = openFakeStack({ like: fake });
+  const status = await reconcile(restarted);
+
+  expect([status.inSync, writeCount(fake), conditionsOf(status)]).toEqual([true, countBefore, []]);
+  expect(status.fights).toMatchObject([
+    { path: "/data/x", managers: ["rival"], count: 5, contested: false },
+  ]);
+  fake.cluster.requests.length = 0;
+  await fake.clock.pass(MINUTE_MS);
+  await reconcile(restarted);
+  expect(fake.cluster.requests).toEqual([]);
+});
+
+test("a standby agent continues with the leader's fight counts", async () => {
+  const leader = await openSynced();
+  const standby = openFakeStack({ like: leader });
+  setLeader(standby.stack, false);
+  await reconcile(standby);
+  await fight(leader, 6);
+  const countBefore = writeCount(leader);
+
+  setLeader(standby.stack, true);
+  standby.stack.state.invalidate();
+  const { fights } = await reconcile(standby);
+
+  expect(writeCount(standby)).toBe(countBefore);
+  expect(fights).toMatchObject([
+    { path: "/data/x", managers: ["rival"], count: 5, contested: true },
+  ]);
+});
+
+test.each([
+  ['ignore: [{ path: "/data/x" }]', "ignored by a rule (ignore /data/x)"],
+  [
+    'ownership: { allow: [{ manager: rival, paths: ["/data/x"] }] }',
+    "ownership.allow rival on /data/x",
+  ],
+  ["mode: observe", "mode observe"],
+  ["mode: off", "mode off"],
+])(
+  "after a restart with %s, a fight is no longer contested, and its history stays",
+  async (line, reason) => {
+    const status = await reconcile(openFakeStack({ like: await openContested(), config: [line] }));
+
+    expect(status.fights.map(explainFight)).toEqual([
+      `${FIVE_CHANGES}: no longer reverted: ${reason}`,
+    ]);
+    expect(status.fights).toMatchObject([{ count: 5, contested: false, state: "left" }]);
+    expect(status.fights[0]).not.toHaveProperty("nextRevertAt");
+    expect(conditionsOf(status)).not.toContain("Contested");
+    expect(status.drift.filter(({ action }) => action === "contested")).toEqual([]);
+  },
+);
+
+test("a skip pauses a fight, which resumes afterwards", async () => {
+  const fake = await openContested();
+  const countBefore = writeCount(fake);
+  edit(fake, "anna", { metadata: { labels: { [SKIP]: "true" } } });
+  const skipped = await reconcile(fake);
+  expect(skipped.fights.map(explainFight)).toEqual([
+    `${FIVE_CHANGES}: no longer reverted: no changes are applied (label ${SKIP}, set by anna)`,
+  ]);
+  expect(conditionsOf(skipped)).not.toContain("Contested");
+
+  edit(fake, "anna", { metadata: { labels: { [SKIP]: null } } });
+  await fake.clock.pass(MINUTE_MS);
+  const { fights } = await reconcile(fake);
+
+  expect(writeCount(fake)).toBe(countBefore + 1);
+  expect(fights.map(explainFight)).toEqual([
+    "rival changed data.x 6 times: further reverts are rate-limited",
+  ]);
+});
+
+test("an orphan that is kept retains its fight history across a restart", async () => {
+  const fake = await openContested();
+  edit(fake, "anna", { metadata: { annotations: { "lockstep.dev/prune": "disabled" } } });
+  fake.source.commit(OTHER_FILE);
+  const expected = [`${FIVE_CHANGES}: no longer reverted: removed from Git`];
+  expect((await reconcile(fake)).fights.map(explainFight)).toEqual(expected);
+
+  const restarted = openFakeStack({ like: fake });
+  expect((await reconcile(restarted)).fights.map(explainFight)).toEqual(expected);
+
+  fake.cluster.remove(keyFrom(A));
+  expect(await reconcile(restarted)).toMatchObject({ orphans: [], fights: [] });
+});
+
+test("an object that is deleted repeatedly is recreated at a slower rate", async () => {
+  const fake = await openSynced(["fights: { budget: 2 }"]);
+  const { cluster, clock } = fake;
+  for (const isRecreated of [true, true, false]) {
+    cluster.remove(keyFrom(A));
+    await reconcile(fake);
+    expect(cluster.objects.has(keyFrom(A))).toBe(isRecreated);
+  }
+  expect(fake.stack.status).toMatchObject({
+    drift: [{ id: A, class: "missing", action: "contested" }],
+    fights: [{ path: "", managers: [], count: 2, contested: true }],
+  });
+
+  await clock.pass(MINUTE_MS);
+  await reconcile(fake);
+  expect(cluster.objects.has(keyFrom(A))).toBe(true);
+});
