@@ -45,7 +45,7 @@ export class FakeCluster implements ClusterPort {
   readonly listForbidden = new ObservedSet(() => this.#stateChanged());
   #listRefusal: "forbidden" | "unreachable" = "forbidden";
   /**
-   * Groups whose aggregated API server does not respond. Their kinds must also be in `notServed`.
+   * Groups whose aggregated API server does not respond. Their kinds must also be in `unservedKinds`.
    */
   readonly silent = new Set<string>();
   #isListing = false;
@@ -283,7 +283,7 @@ class ObservedSet extends Set<string> {
   }
 }
 
-/** The newest resourceVersion in a set of objects. */
+/** The newest resourceVersion among the objects. */
 function newestIn(objects: Iterable<JsonObject>): string {
   const versions = [...objects].map((object) => Number(resourceVersionOf(object)));
   return String(Math.max(0, ...versions));
@@ -350,7 +350,10 @@ class FakeFollowing implements ResourceWatch {
     return this.#cluster.listForbidden.has(key) ? "unreadable" : "synced";
   }
 
-  /** A kind whose list fails keeps its last known objects. */
+  /**
+   * Refreshes the cached objects, and returns the keys that changed. A kind whose list fails keeps
+   * its last known objects.
+   */
   #take(): readonly ObjectKey[] {
     if (this.#kind() === "unreadable") return [];
     this.#resourceVersion = newestIn(this.#cluster.objects.values());

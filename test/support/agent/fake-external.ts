@@ -16,7 +16,7 @@ export class FakeExternal implements ExternalPort {
     return await this.answer(query);
   }
 
-  /** From now on every target runs this version. */
+  /** Makes every later query return this version. */
   says(version: string): void {
     this.answer = () => ({ kind: "version", version });
   }

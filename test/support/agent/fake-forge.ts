@@ -23,10 +23,10 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
   /** The write requests, in order. */
   readonly changes: string[] = [];
   reads = 0;
-  /** `commit state description`, the newest last. */
+  /** The posted commit statuses as `commit state description`, oldest first. */
   readonly statuses: string[] = [];
   readonly labels: string[] = [];
-  /** What the branch holds. */
+  /** The latest commit on the pull request's branch. */
   offer: (ProposalChange & ProposalTip) | undefined;
   error: ForgeError | undefined;
   /** Called before each request. */

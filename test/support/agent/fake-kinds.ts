@@ -4,7 +4,9 @@ import { kindKey, parseKind } from "../../../src/core/model/object/object-id.ts"
 import type { ClusterPort, KindSearchResult, ServedKind } from "../../../src/ports/cluster-port.ts";
 import type { FakeCluster } from "./fake-cluster.ts";
 
-/** Which kinds of a cluster in memory hold objects with these labels, in all groups or in one. */
+/**
+ * Finds the kinds of a fake cluster whose objects match the selector, in one API group or in all.
+ */
 export function findFakeKinds(
   cluster: Pick<FakeCluster, "objects" | "listForbidden" | "listRefusal" | "silent">,
   labelSelector: string,
@@ -30,7 +32,7 @@ export function findFakeKinds(
   };
 }
 
-/** Whether an object has the label of `name`, `name=value` or `name in (value,…)`. */
+/** Whether an object matches a selector of the form `name`, `name=value` or `name in (value,…)`. */
 export function isSelected(object: JsonObject, labelSelector: string): boolean {
   if (!/[= ]/.test(labelSelector)) return labelOf(object, labelSelector) !== undefined;
   const [, name = "", values = ""] = /^([^= ]+)(?:=| in \()([^)]*)/.exec(labelSelector) ?? [];
@@ -39,7 +41,7 @@ export function isSelected(object: JsonObject, labelSelector: string): boolean {
 
 const CLUSTER_KINDS: ReadonlySet<string> = new Set(["Namespace", "ClusterRole"]);
 
-/** Every kind is served, except those in `notServed`. */
+/** Fakes discovery: every kind is served, except those in `unservedKinds`. */
 export function findFakeKind(
   { group, kind, version = "v1" }: Parameters<ClusterPort["findKind"]>[0],
   notServed: ReadonlySet<string>,

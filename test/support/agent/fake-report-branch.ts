@@ -7,12 +7,12 @@ import type {
 /** An in-memory report branch. */
 export class FakeReportBranch implements ReportBranchPort {
   readonly files = new Map<string, string>();
-  /** The first line of each commit's message. */
+  /** The subject of each commit. */
   readonly commits: string[] = [];
   readonly requests: string[] = [];
   /** While set, every request fails with this error. */
   error: SourceError | undefined;
-  /** A commit waits for this before it is done. */
+  /** Each commit waits for this promise, so that a test can delay it. */
   gate: Promise<void> = Promise.resolve();
 
   async readFiles(paths: readonly string[]): Promise<ReadonlyMap<string, string>> {

@@ -26,7 +26,7 @@ export class FakeSource implements SourcePort {
   readonly #blobs = new Map<string, Buffer>();
   readonly #watchers = new Set<() => void>();
 
-  /** Commits these files, path to text, as the whole tree. @returns the commit's id. */
+  /** Commits these files, keyed by path, as the whole tree, and returns the commit's id. */
   commit(files: Readonly<Record<string, FakeEntry>>): string {
     const entries = Object.entries(files).map(([path, entry]): TreeEntry => {
       if (typeof entry === "object" && "submodule" in entry) {
@@ -44,7 +44,7 @@ export class FakeSource implements SourcePort {
     return this.tip;
   }
 
-  /** Loses a commit, as when another repository takes its place. */
+  /** Removes a commit, as a force-push or a replaced repository would. */
   forget(commit: string): void {
     this.#trees.delete(commit);
   }

@@ -34,9 +34,8 @@ export interface FakeStack {
 
 /**
  * Opens the stack. The agent's namespace is `agents`, and manifests default to `shop`.
- *
- * @param written `config` adds lines to the stack's configuration. `like` reuses the ports of an
- * earlier stack, to model a restart or another stack of the same agent.
+ * `config` adds lines to the stack's configuration. `like` reuses the ports of an earlier stack, to
+ * model a restart or another stack of the same agent.
  */
 export function openFakeStack(
   written: {
@@ -45,9 +44,9 @@ export function openFakeStack(
     readonly name?: string;
     readonly promotion?: PromotionPort;
     readonly renderers?: readonly Renderer[];
-    /** Another stack of the config, by name, with its repository. */
+    /** A second stack in the configuration, with its repository. */
     readonly sibling?: { readonly name: string; readonly source: FakeSource };
-    /** The stacks that are open. */
+    /** The registry that the stacks of one agent share. */
     readonly family?: StackRegistry;
   } = {},
 ): FakeStack {
@@ -92,7 +91,7 @@ function openOutside(): Pick<FakeStack, "cluster" | "source" | "ledger" | "clock
   return { cluster, source, forge, ledger: new FakeReportBranch(), clock: new FakeClock() };
 }
 
-/** A ConfigMap in `shop` as a file of the repository. */
+/** The manifest of a ConfigMap whose `data.x` has this value. */
 export function configMapText(name: string, value: string, annotations = "{}"): string {
   return `apiVersion: v1
 kind: ConfigMap

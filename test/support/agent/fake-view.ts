@@ -1,7 +1,7 @@
 import type { LiveView } from "../../../src/agent/manager/live-view.ts";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
 
-/** A live view that a test changes by hand. */
+/** A live view whose document the test sets. */
 export interface FakeView {
   readonly view: LiveView;
   readonly show: (next: PageDocument) => void;

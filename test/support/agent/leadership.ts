@@ -9,7 +9,7 @@ export function setLeader({ elector }: Reconciler, isLeader: boolean): void {
   );
 }
 
-/** Lets the Lease run out without another process taking it. */
+/** Expires the Lease, without another process taking it. */
 export function expireLease({ elector, setup }: Reconciler): void {
   elector.observe({ kind: "held", renewBeforeMs: setup.ports.clock.now() });
 }

@@ -3,7 +3,7 @@ import { ScopedCluster } from "../../../src/agent/runtime/access/scoped-cluster.
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 
-/** The stack as `lockstep release` sees it. `cluster` replaces its connection. */
+/** Describes a test stack for `lockstep release`. `cluster` replaces its connection. */
 export function leavingStack(
   { stack: { setup }, lease }: TestStack,
   cluster: ClusterPort = setup.ports.ownCluster,

@@ -1,7 +1,7 @@
 import { plainRenderer } from "../../../src/adapters/render/plain/renderer.ts";
 import type { Renderer } from "../../../src/ports/renderer.ts";
 
-/** For tests that start no program. */
+/** Renders plain manifests only, so that no external program is started. */
 export const PLAIN_RENDERERS: readonly Renderer[] = [
   plainRenderer({ sops: { decrypt: async () => undefined } }),
 ];

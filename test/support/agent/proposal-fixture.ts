@@ -3,7 +3,7 @@ import { objectKey } from "../../../src/core/model/object/object-id.ts";
 import { found, proposed } from "../documents/proposal-builder.ts";
 import { configMapText, type FakeStack, openFakeStack } from "./fake-stack.ts";
 
-/** `reports.every` by default, in milliseconds. */
+/** The default of `reports.every`. */
 export const EVERY_MS = 300_000;
 
 /** The configuration of a stack that proposes drift in a pull request. */
@@ -19,7 +19,7 @@ export const PROPOSAL_CONFIG: readonly string[] = [
 ];
 
 /**
- * A stack with the ConfigMap `a`, whose `/data/x` is `1` in Git. `keys` adds lines to
+ * A stack with the ConfigMap `a`, whose `/data/x` is `1` in Git. `configLines` adds lines to
  * `reports.pullRequest`.
  */
 export async function openProposalStack(...keys: readonly string[]): Promise<FakeStack> {
@@ -39,12 +39,12 @@ export async function pass({ stack }: FakeStack): Promise<void> {
   await stack.pass();
 }
 
-/** Publishes a reverted user change of `/data/x` to `live`, and waits for the pull request. */
+/** Publishes a user's change of `/data/x` to `live` as reverted, and waits for the pull request. */
 export async function revert(context: FakeStack, live: string): Promise<void> {
   await revertAll(context, [proposed("x", { live })]);
 }
 
-/** The same for several changes. */
+/** Publishes these drifts as reverted, and waits for the pull request. */
 export async function revertAll(
   { stack }: FakeStack,
   drifts: readonly ProposedDrift[],

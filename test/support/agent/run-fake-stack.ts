@@ -5,11 +5,13 @@ import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { FakeStack } from "./fake-stack.ts";
 
 export interface Running {
-  /** Passes so far. */
+  /** The number of passes so far. */
   passes(): number;
   /** The status after each pass. */
   readonly statuses: StackStatus[];
-  /** Each other holder of the Lease that was reported, and `none` when this process acquired it. */
+  /**
+   * Each change of the Lease's holder: another agent's name, or `none` once this process holds it.
+   */
   readonly holders: string[];
   /** Fires the cron schedule. */
   tick(): void;

@@ -30,7 +30,7 @@ export function applyObject(
   return joinParts(before, after, { isNew: live === undefined });
 }
 
-/** The same without field ownership, for an object that has only one writer. */
+/** Models an apply without field ownership, for an object that has only one writer. */
 export function replaceObject(live: JsonObject | undefined, config: JsonObject): JsonObject {
   const { apiVersion = "", kind = "", metadata: _, ...content } = config;
   const given = objectAt(withoutOwners(config), "metadata") ?? {};
@@ -53,7 +53,7 @@ export function editObject(live: JsonObject, manager: string, patch: JsonObject)
   return joinParts(live, after, { isNew: false });
 }
 
-/** Resource versions are unique across all objects. */
+/** The last resourceVersion issued. All objects share this counter. */
 let versions = 100;
 
 function nextVersion(): string {
@@ -114,7 +114,9 @@ function joinParts(
   return { ...body, metadata: { ...metadata, generation, resourceVersion: nextVersion() } };
 }
 
-/** Keeps the old resourceVersion, which stays if nothing changed. */
+/**
+ * The `managedFields` after a write, with the old resourceVersion so that a no-op compares equal.
+ */
 function ownersOf(before: JsonObject, after: JsonObject): JsonObject {
   const own = listAt(after, "metadata", "managedFields").filter(isJsonObject);
   const dated = own.map((entry) => ({

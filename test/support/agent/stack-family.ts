@@ -7,16 +7,16 @@ import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
 import { commitFiles, type Files, makeRepository } from "../git/git-repository.ts";
 import { openTestStack, type TestStack } from "../stack/test-stack.ts";
 
-/** Two stacks of one agent, each with a repository of its own. */
+/** Two stacks of one agent, each with its own repository. */
 export interface StackFamily {
   readonly names: readonly [string, string];
   readonly repositories: ReadonlyMap<string, string>;
   readonly open: StackRegistry;
-  /** Commits to the repository of the second one. */
+  /** Commits to the second stack's repository. */
   readonly commitSecond: (files: Files) => Promise<string>;
 }
 
-/** Two stacks that are not open yet. The second one's repository is empty. */
+/** Prepares two stacks without opening them. The second repository has no manifests. */
 export async function makeFamily(): Promise<StackFamily> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-family-"));
   onTestFinished(async () => rm(folder, { recursive: true, force: true }));
@@ -36,7 +36,7 @@ export async function openFirst(family: StackFamily): Promise<TestStack> {
   return openTestStack({ name: family.names[0], family });
 }
 
-/** The second stack uses the namespace of the first. */
+/** Opens the second stack, in the namespace of the first. */
 export async function openSecond(family: StackFamily, first: TestStack): Promise<TestStack> {
   const { namespace, agentNamespace, repository: url } = first;
   const [, name] = family.names;

@@ -1,13 +1,13 @@
 const LINE_MAX = 100;
 
-/** JSON as the formatter of this project writes it: lists of plain values on one line where they fit. */
+/** Formats JSON as Biome does: lists of scalars stay on one line where they fit. */
 export function formatJson(value: unknown): string {
   return `${format(value, { indent: "", used: 0 })}\n`;
 }
 
 interface Spot {
   readonly indent: string;
-  /** Characters before the value on its line. */
+  /** The number of characters before the value on its line. */
   readonly used: number;
 }
 

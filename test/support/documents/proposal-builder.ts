@@ -10,7 +10,7 @@ import { objectKey } from "../../../src/core/model/object/object-id.ts";
 const DAY_MS = 86_400_000;
 export const RULES: ProposalRules = { people: [], proposalMs: 7 * DAY_MS };
 
-/** A change of `/data/<name>` of ConfigMap `shop/a` from `1`, by kubectl-edit. */
+/** A change by kubectl-edit of `/data/<name>` in ConfigMap `shop/a`, from `1` to `2`. */
 export function proposed(name: string, drift: Partial<ProposedDrift> = {}): ProposedDrift {
   return {
     id: { group: "", kind: "ConfigMap", namespace: "shop", name: "a" },
@@ -40,7 +40,7 @@ export function lookAt(
   return snapshotWith(RULES, { book, day, drifts });
 }
 
-/** The same under other rules. */
+/** The proposals after a pass that checked only the ConfigMap `a`, under these rules. */
 export function snapshotWith(
   rules: ProposalRules,
   {
@@ -57,7 +57,7 @@ export function snapshotWith(
   return updateProposals(book, { found: drifts, judged, nowMs: day * DAY_MS }, rules);
 }
 
-/** `state path=live` for each proposal, with its pull request and whether it was declined. */
+/** Formats each proposal as `state path=live [in <pull request>] [declined]`. */
 export function brief(book: ProposalList): readonly string[] {
   return book.map(({ drift, state, isDeclined, pullRequest }) => {
     const where = pullRequest === 0 ? "" : ` in ${pullRequest}`;

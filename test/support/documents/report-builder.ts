@@ -3,7 +3,7 @@ import type { DriftReport, ReportEntry } from "../../../src/core/report/document
 import type { Graph } from "../../../src/core/rollout/graph/model/edge.ts";
 import { driftStatus } from "./status-builder.ts";
 
-/** One reverted drift of the stack `shop` on the cluster `demo`. */
+/** A report with one reverted drift of the stack `shop` on the cluster `demo`. */
 export function driftReport(written: Partial<DriftReport> = {}): DriftReport {
   return {
     version: 1,

@@ -11,7 +11,7 @@ import { driftStatus } from "./status-builder.ts";
 const MINUTE_MS = 60_000;
 export const EVERY_MS = 5 * MINUTE_MS;
 
-/** Models a report branch and its publisher, with the state that the real ones keep. */
+/** Models a report branch and the state of its publisher. */
 export class ReportHistory {
   readonly commits: string[] = [];
   #tip: DriftReport | undefined;
@@ -21,8 +21,8 @@ export class ReportHistory {
   isSuspended = false;
 
   /**
-   * Runs a pass at that minute, or only retries if no drifts are given. Drifts are written as
-   * `name=value action`.
+   * Runs a pass at that minute, or only a retry if no drifts are given, and returns the decision.
+   * Each drift is `name=value [action]`.
    */
   at(minute: number, ...written: readonly [(readonly string[])?]): string {
     const decision = this.#decide(minute, written[0]);
@@ -66,7 +66,10 @@ export class ReportHistory {
   }
 }
 
-/** Parses `name=value action` as a drift that was found at that minute. */
+/**
+ * Parses `name=value [action]` as a drift of a ConfigMap, found at that minute. The action defaults
+ * to `reverted`.
+ */
 export function driftAt(text: string, minute: number): DriftStatus {
   const [name = "", value = "", action = "reverted"] = text.split(/[= ]/);
   return driftStatus(`ConfigMap/shop/${name}`, {
@@ -77,7 +80,9 @@ export function driftAt(text: string, minute: number): DriftStatus {
   });
 }
 
-/** `commit found: a=1 reverted, b=2 open` */
+/**
+ * Formats a decision as `keep`, `wait until <minute>` or `commit found: a=1 reverted, b=2 open`.
+ */
 function brief(decision: ReportDecision): string {
   if (decision.kind === "keep") return "keep";
   if (decision.kind === "wait") return `wait until ${decision.untilMs / MINUTE_MS}`;

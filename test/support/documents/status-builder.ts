@@ -68,13 +68,15 @@ export function blockerStatus(to: string, written: Partial<BlockerStatus> = {}):
   };
 }
 
-/** A drift as a test writes it, with plain values. */
+/** Overrides for `driftStatus`, with unredacted values. */
 export type WrittenDrift = Partial<Omit<DriftStatus, "desired" | "live">> & {
   readonly desired?: Json;
   readonly live?: Json;
 };
 
-/** `/spec/replicas` changed from 3 to 5 with kubectl two minutes ago, and reverted. */
+/**
+ * A drift: kubectl-edit changed `/spec/replicas` from 3 to 5 two minutes ago, and it was reverted.
+ */
 export function driftStatus(id: string, written: WrittenDrift = {}): DriftStatus {
   const { desired = 3, live = 5, ...rest } = written;
   return {

@@ -21,14 +21,15 @@ export function findGivenDrift(given: GivenDrift): DriftFinding {
   });
 }
 
-/** Each drift on one line (`briefDrift`). */
+/** Finds the drifts, and formats each with `briefDrift`. */
 export function driftLines(given: GivenDrift): readonly string[] {
   return findGivenDrift(given).found.map(briefDrift);
 }
 
 /**
- * Formats a drift as `class path desired → live by manager (attribution)`. `!` marks an ownership
- * transfer, and `claim` a claim.
+ * Formats a drift as `class path desired → live by manager/operation (attribution)`. `-` is an
+ * absent value. A trailing `!` means that the revert transfers ownership, and `claim` that it
+ * claims unowned fields.
  */
 export function briefDrift({ drift, moves, claims }: FoundDrift): string {
   const who = drift.manager === "" ? "nobody" : `${drift.manager}/${drift.operation}`;

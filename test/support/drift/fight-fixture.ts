@@ -27,7 +27,7 @@ export async function openFight(
 ): Promise<FightFixture> {
   const clock = movableClock();
   const stack = await openTestStack({ clock, ...options });
-  // Two kinds with the same name would otherwise get the same file name.
+  // Each manifest gets its own folder, because objects of two kinds may share a file name.
   const files = manifests.flatMap((manifest, index) =>
     Object.entries(manifestFiles(manifest)).map(([file, text]): [string, Files[string]] => [
       `${index}/${file}`,
@@ -35,7 +35,7 @@ export async function openFight(
     ]),
   );
   await stack.commit(Object.fromEntries(files));
-  // Runs without a Lease, which would expire when the clock moves.
+  // The passes run without a Lease, which would expire when the clock moves.
   await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
   return { stack, clock };
 }
@@ -43,7 +43,7 @@ export async function openFight(
 /** The result of one pass. */
 export interface Round {
   readonly status: StackStatus;
-  /** Such as `patch configmaps/colours 200`. Dry runs and Events are excluded. */
+  /** The write requests, such as `patch configmaps/colours 200`, without dry runs and Events. */
   readonly writes: readonly string[];
 }
 
@@ -83,7 +83,7 @@ export function contestOf({ objects }: StackStatus, id: string): string | undefi
     ?.message;
 }
 
-/** `data.x by k9s, x: 5, contested`. */
+/** Formats each fight as `path by managers: count[, contested][, stopped]`. */
 export function briefFights(fights: readonly FightStatus[]): readonly string[] {
   return fights.map(({ path, managers, count, contested, stopped }) =>
     [

@@ -20,7 +20,7 @@ export interface Move extends Partial<ForeignChange> {
 }
 
 export interface FightResult {
-  /** When the object was written, in milliseconds. */
+  /** The time of each revert, in milliseconds. */
   readonly reverts: readonly number[];
   /** The paths of each revert. */
   readonly places: readonly (readonly string[])[];

@@ -10,7 +10,7 @@ import { passes, passUntil } from "../stack/follow-stack.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
 import { untilSeen } from "../stack/until-seen.ts";
 
-/** Serves a kind with a status subresource and no schema. */
+/** Installs a CRD with a status subresource and no schema, and waits until its kind is served. */
 export async function serveKind(kind: string, group: string, subresources: JsonObject = {}) {
   const plural = `${kind.toLowerCase()}s`;
   const openAPIV3Schema = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
@@ -39,7 +39,7 @@ export class OperatedObject {
     this.#options = options;
   }
 
-  /** Syncs the manifests. The first one is the object. */
+  /** Syncs the manifests. The first is the object under test. */
   static async open(options: TestStackOptions, manifest: JsonObject, ...others: JsonObject[]) {
     const object = new OperatedObject(await openTestStack(options), manifest, options);
     await object.commit(manifest, ...others);
@@ -97,7 +97,7 @@ export class OperatedObject {
     return admin().get(this.target);
   }
 
-  /** What `blame` says about the owners of a path. */
+  /** The explanations that `blame` gives for the owners of a path. */
   async why(path: string): Promise<string> {
     const answer = await blameObject(this.stack.stack, idOf(await this.live()));
     if (answer.kind !== "found") throw new Error(`blame answers ${answer.kind}`);

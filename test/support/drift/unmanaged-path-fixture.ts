@@ -18,7 +18,7 @@ import type { TestStack } from "../stack/test-stack.ts";
 /** The HorizontalPodAutoscaler controller's field manager, which writes through `scale`. */
 const SCALER = "kube-controller-manager";
 
-/** A change of the image causes a rollout, and a change of the tier label does not. */
+/** The Deployment `web`. Changing `image` causes a rollout; changing the label `tier` does not. */
 export function web(more: { image?: string; replicas?: number; tier?: string } = {}): JsonObject {
   return deployment("web", {
     metadata: { labels: { tier: more.tier ?? "a" } },

@@ -20,7 +20,7 @@ interface Watched {
   readonly most: () => number;
 }
 
-/** Watches a file. `answers` are the results of the first reloads, and later ones succeed. */
+/** Watches a file. `reloadResults` are the results of the first reloads; later reloads succeed. */
 function watch(name: string, answers: readonly boolean[] = []): Watched {
   let [calls, running, most] = [0, 0, 0];
   const stop = watchConfigFile(
@@ -42,7 +42,7 @@ function watch(name: string, answers: readonly boolean[] = []): Watched {
 test("loads a file on the first poll, and not again while it is unchanged", async () => {
   await writeFile(join(folder, "a"), "1");
   const watched = watch("a");
-  await eventually("it is taken", () => watched.calls() === 1);
+  await eventually("the file is reloaded", () => watched.calls() === 1);
   await delay(10 * POLL_MS);
   expect(watched.calls()).toBe(1);
 });
@@ -53,7 +53,7 @@ test("reloads after each change, one reload at a time", async () => {
   for (const text of ["12", "123", "1234"]) {
     const before = watched.calls();
     await writeFile(join(folder, "b"), text);
-    await eventually("it is taken", () => watched.calls() > before);
+    await eventually("the file is reloaded", () => watched.calls() > before);
   }
   expect(watched.most()).toBe(1);
 });
@@ -61,15 +61,15 @@ test("reloads after each change, one reload at a time", async () => {
 test("retries a failed reload on each poll", async () => {
   await writeFile(join(folder, "c"), "1");
   const watched = watch("c", [false, false]);
-  await eventually("it is taken", () => watched.calls() === 3);
+  await eventually("the file is reloaded", () => watched.calls() === 3);
   await delay(10 * POLL_MS);
   expect(watched.calls()).toBe(3);
 });
 
 test("retries a missing file, and loads it once it exists", async () => {
   const watched = watch("d", [false, false]);
-  await eventually("it is missed", () => watched.calls() >= 2);
+  await eventually("the missing file is retried", () => watched.calls() >= 2);
   await writeFile(join(folder, "d"), "1");
-  await eventually("it is taken", () => watched.calls() >= 3);
+  await eventually("the file is reloaded", () => watched.calls() >= 3);
   expect(watched.most()).toBe(1);
 });

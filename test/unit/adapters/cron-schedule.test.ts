@@ -13,7 +13,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** Records the times of the callbacks, in minutes from the start. */
+/** Starts the schedule, and records the time of each callback in minutes from the start. */
 function follow(expression: string): {
   readonly minutes: readonly number[];
   readonly stop: () => void;

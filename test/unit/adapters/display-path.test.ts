@@ -5,6 +5,6 @@ test.each([
   { path: "/home/ada/lockstep/.lockstep/kubeconfig", typed: ".lockstep/kubeconfig" },
   { path: "/home/ada/other/kubeconfig", typed: "/home/ada/other/kubeconfig" },
   { path: "/home/ada/lockstep-2/kubeconfig", typed: "/home/ada/lockstep-2/kubeconfig" },
-])("$path is shown as $typed", ({ path, typed }) => {
+])("$path is shown as $displayed", ({ path, typed }) => {
   expect(displayPath(path, "/home/ada/lockstep")).toBe(typed);
 });

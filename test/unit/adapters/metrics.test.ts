@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { createMetrics } from "../../../src/adapters/metrics/metrics.ts";
 
-/** Our own lines of the text format, without comments and buckets. */
+/** The `lockstep_*` samples in the text format, without histogram buckets. */
 async function ourLines(metrics: ReturnType<typeof createMetrics>): Promise<readonly string[]> {
   const text = await metrics.text();
   return text

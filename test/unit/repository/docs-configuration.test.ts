@@ -106,7 +106,10 @@ function unwrap(schema: z.core.$ZodType): z.core.$ZodType {
   return isWrapper ? unwrap(schema.unwrap()) : schema;
 }
 
-/** Defaults come from the reference too, because the code holds parsed ones: 600000 for `10m`. */
+/**
+ * Adds descriptions and defaults from the reference page. The code has only parsed defaults, such
+ * as 600000 for `10m`.
+ */
 function withDescriptions(schema: JsonSchema, key: string): JsonSchema {
   const row = ROWS.get(key);
   if (row !== undefined) {

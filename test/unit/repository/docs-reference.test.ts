@@ -96,7 +96,7 @@ function optionTable(command: Command): string[] {
   return rows.length === 0 ? [] : [table(["Argument", "Description"], rows)];
 }
 
-/** A scrape shows a metric's labels only once it has a sample. */
+/** Records a sample of every metric and scrapes them, because labels appear only in samples. */
 async function scrapeAllMetrics(): Promise<string> {
   const metrics = createMetrics();
   const stack = "shop";

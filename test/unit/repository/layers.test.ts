@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { expect, test } from "vitest";
 
-/** The architecture: which folder of `src` may import which. `main.ts` joins them all. */
+/** Which layer may import which. `main.ts` wires them together. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   core: [],
   ports: ["core"],
@@ -14,7 +14,10 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   demo: ["core", "ports", "agent", "cli"],
 };
 
-/** What the simulator may know of the core: words and syntax, nothing that decides. The real API server judges it. */
+/**
+ * The parts of core that the simulator may import: types and syntax only, so that it shares no bugs
+ * with the planner.
+ */
 const SIMULATOR_CORE = ["core/model", "core/manifests/yaml", "core/drift/ownership/fields"];
 
 /** Which folder of the simulator may import which. `root` stands for the files that wire them together. */
@@ -31,10 +34,10 @@ const SIMULATOR_PARTS: Readonly<Record<string, readonly string[]>> = {
   root: ["base", "store", "kinds", "requests", "api", "controllers"],
 };
 
-/** What the core may take from npm: pure libraries that neither read nor write anything. */
+/** The npm packages that core may import. None does I/O. */
 const CORE_LIBRARIES = ["yaml", "semver", "dequal", "zod", "ignore", "fast-json-patch", "diff"];
 
-/** The memos that remain at module level. Give a new one an owner instead of adding it here. */
+/** The remaining module-level memos. Put a new memo in the object that uses it instead. */
 const MODULE_MEMOS = [
   "core/report/documents/status-predicates.ts: withoutReady",
   "core/report/messages/objects.ts: findKinds",
@@ -53,7 +56,7 @@ function layerOf(file: string): string {
   return relative(SRC, file).split("/")[0] ?? "";
 }
 
-/** Which part of the simulator a file belongs to. */
+/** The top-level folder of a simulator file, or `root`. */
 function partOf(file: string): string {
   const [folder = "", ...below] = relative(SIMULATOR, file).split("/");
   return below.length > 0 ? folder : "root";
@@ -81,7 +84,7 @@ const files = [SRC, SIMULATOR].flatMap(filesBelow).filter((path) => path.endsWit
 const layered = files.filter((path) => !["bin.ts", "main.ts"].includes(relative(SRC, path)));
 
 test.each(layered.map((file) => relative(SRC, file)))(
-  "%s imports only what its layer may",
+  "%s imports only from its allowed layers",
   (path) => {
     const layer = layerOf(join(SRC, path));
     const allowed = [layer, ...(MAY_IMPORT[layer] ?? [])];
@@ -92,7 +95,9 @@ test.each(layered.map((file) => relative(SRC, file)))(
   },
 );
 
-/** The import cycles between the units that `unitOf` groups files into, each as a list of imports. */
+/**
+ * Groups the files by `unitOf`, and returns each import cycle between groups as a list of imports.
+ */
 function findImportCycles(unitOf: (file: string) => string): string[][] {
   const imports = new Map<string, Map<string, string>>();
   for (const file of files) {
@@ -117,11 +122,11 @@ function findImportCycles(unitOf: (file: string) => string): string[][] {
   return cycles;
 }
 
-test("folders import each other in no cycle, not even for types", () => {
+test("there is no import cycle between folders, not even for types", () => {
   expect(findImportCycles(dirname)).toEqual([]);
 });
 
-test("files import each other in no cycle, not even for types", () => {
+test("there is no import cycle between files, not even for types", () => {
   expect(findImportCycles((file) => file)).toEqual([]);
 });
 
@@ -159,7 +164,7 @@ test("no module outside the simulator keeps a memo at module level", () => {
   expect(found.toSorted()).toEqual(MODULE_MEMOS.toSorted());
 });
 
-test("the simulator takes from the core nothing that decides", () => {
+test("the simulator imports no decision logic from core", () => {
   const taken = files
     .filter((file) => layerOf(file) === "simulator")
     .flatMap(relativeImportsOf)
@@ -175,7 +180,7 @@ test("the simulator takes from the core nothing that decides", () => {
 const simulator = files.filter((file) => layerOf(file) === "simulator");
 
 test.each(simulator.map((file) => relative(SRC, file)))(
-  "%s imports only what its part of the simulator may",
+  "%s imports only from its allowed parts of the simulator",
   (path) => {
     const part = partOf(join(SRC, path));
     const allowed = [part, ...(SIMULATOR_PARTS[part] ?? [])];
@@ -186,7 +191,7 @@ test.each(simulator.map((file) => relative(SRC, file)))(
   },
 );
 
-test("no part of the simulator may import one that stands above it", () => {
+test("each part of the simulator may import only parts that are listed before it", () => {
   const parts = Object.keys(SIMULATOR_PARTS);
   const upward = Object.entries(SIMULATOR_PARTS).flatMap(([part, allowed]) =>
     allowed.filter((each) => !parts.slice(0, parts.indexOf(part)).includes(each)),
@@ -194,13 +199,13 @@ test("no part of the simulator may import one that stands above it", () => {
   expect(upward).toEqual([]);
 });
 
-test("the observer of the stories on the real server shares nothing with what it judges", () => {
+test("the observer of the real-server tests shares no code with Lockstep", () => {
   const observer = filesBelow(join(ROOT, "test/support/sample/observer"));
   const outside = observer.flatMap(importsOf).filter((path) => !path.startsWith("./"));
   expect([...new Set(outside)].filter((name) => !/^(node:|undici$|zod$)/.test(name))).toEqual([]);
 });
 
-test("every folder of src is in the table", () => {
+test("every folder of src is in MAY_IMPORT", () => {
   expect([...new Set(layered.map(layerOf))].filter((layer) => !(layer in MAY_IMPORT))).toEqual([]);
 });
 
@@ -219,7 +224,7 @@ test("no folder or file has a generic name such as utils", () => {
   );
 });
 
-test("only bin.ts and main.ts touch process", () => {
+test("only bin.ts and main.ts use the process global", () => {
   const touching = layered.filter((file) =>
     /\bprocess\.(env|exit|argv|on|std)/.test(readFileSync(file, "utf8")),
   );

@@ -6,7 +6,7 @@ import { isAllowedHost, PAGE_SCRIPTS } from "../../../src/web/page-server.ts";
 const SRC = join(import.meta.dirname, "../../../src");
 const IMPORTED = /^import (?!type )[^;]*?"([^"]+)";/gm;
 
-/** The module and all that it imports at run time, below `src`. */
+/** The module and its transitive run-time imports, relative to `src`. */
 function modulesFrom(path: string, known: string[] = []): string[] {
   if (known.includes(path)) return known;
   const imports = [...readFileSync(join(SRC, path), "utf8").matchAll(IMPORTED)].map(
@@ -19,7 +19,7 @@ function modulesFrom(path: string, known: string[] = []): string[] {
 
 const modules = modulesFrom("web/page/page.ts");
 
-test("what the page's script imports is served, and nothing else", () => {
+test("exactly the modules that the page's script imports are served", () => {
   expect([...PAGE_SCRIPTS].toSorted()).toEqual(
     modules.map((path) => path.replace(/\.ts$/, ".js")).toSorted(),
   );
@@ -37,6 +37,6 @@ test.each([
   ["10.0.0.8", "10.0.0.8", true],
   ["lockstep.example", "Lockstep.example", true],
   ["[fd00::1]", "fd00::1", true],
-])("Host %s at a server that listens on %s: %s", (header, host, isAllowed) => {
+])("a server accepts the Host header %s when it listens on %s: %s", (header, host, isAllowed) => {
   expect(isAllowedHost(header, { host, port: 8080 })).toBe(isAllowed);
 });

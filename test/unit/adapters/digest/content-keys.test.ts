@@ -28,11 +28,15 @@ const BASE = secret({ a: "b" });
 
 describe("the content digest", () => {
   test.each([
-    ["a boundary that moves", secret({ a: "bc" }), secret({ ab: "c" })],
-    ["a boundary between two values", secret({ a: "b", c: "d" }), secret({ a: "bc", d: "" })],
+    ["a character that moves from a value to its key", secret({ a: "bc" }), secret({ ab: "c" })],
+    [
+      "a character that moves between two values",
+      secret({ a: "b", c: "d" }),
+      secret({ a: "bc", d: "" }),
+    ],
     ["a key that is renamed", BASE, secret({ x: "b" })],
     ["an empty value", BASE, secret({ a: "b", c: "" })],
-    ["a line end", secret({ a: "x\ny" }), secret({ a: "x\r\ny" })],
+    ["CRLF in place of LF", secret({ a: "x\ny" }), secret({ a: "x\r\ny" })],
     [
       "one bit of a binary value",
       secret({}, { data: { a: "AAE=" } }),
@@ -46,11 +50,15 @@ describe("the content digest", () => {
     ["another type", BASE, { ...BASE, type: "example/other" }],
     ["another kind", { kind: "Secret", data: {} }, { kind: "ConfigMap", data: {} }],
     [
-      "text or bytes of a ConfigMap",
+      "a move from data to binaryData",
       { kind: "ConfigMap", data: { a: "Yg==" } },
       { kind: "ConfigMap", binaryData: { a: "Yg==" } },
     ],
-    ["no data at all", { kind: "ConfigMap", data: { a: "" } }, { kind: "ConfigMap" }],
+    [
+      "an empty value in place of no data",
+      { kind: "ConfigMap", data: { a: "" } },
+      { kind: "ConfigMap" },
+    ],
   ])("changes with %s", (_what, one, other) => {
     expect(KEYS.digest(one)).not.toBe(KEYS.digest(other));
     expect(KEYS.isSame(one, KEYS.digest(other))).toBe(false);
@@ -64,7 +72,7 @@ describe("the content digest", () => {
       secret({}, { data: { a: "YWJj" } }),
       secret({}, { data: { a: "YW\nJj" } }),
     ],
-    ["a type that is left out", secret({ a: "b" }), { kind: "Secret", data: { a: base64("b") } }],
+    ["an omitted default type", secret({ a: "b" }), { kind: "Secret", data: { a: base64("b") } }],
     ["empty data", { kind: "ConfigMap" }, { kind: "ConfigMap", data: {} }],
   ])("ignores %s", (_what, one, other) => {
     expect(KEYS.digest(one)).toBe(KEYS.digest(other));
@@ -107,10 +115,10 @@ describe("the key ring", () => {
   });
 
   test.each<[string, JsonObject]>([
-    ["nothing", {}],
+    ["an empty Secret", {}],
     ["a short key", { k1: base64("short") }],
-    ["other names", { key: K1.k1, k0: K1.k1, "k1.txt": K1.k1 }],
-    ["no text", { k1: 1 }],
+    ["keys with invalid names", { key: K1.k1, k0: K1.k1, "k1.txt": K1.k1 }],
+    ["a value that is not a string", { k1: 1 }],
   ])("finds no usable key in %s", (_what, data) => {
     expect(contentKeys.open({ kind: "Secret", data })).toBeUndefined();
   });

@@ -98,7 +98,7 @@ describe("the host allow list", () => {
     ["https://[::ffff:127.0.0.1]/", "127.0.0.1", false],
     ["https://[::ffff:127.0.0.1]/", "[::ffff:127.0.0.1]", true],
     ["https://localhost/", "127.0.0.1", false],
-  ])("%s with %s listed: %s", (url, written, expected) => {
+  ])("%s with the allow list [%s] is allowed: %s", (url, written, expected) => {
     const checked = checkExternalHost(written);
     expect(checked.ok && isAllowedHost(new URL(url), [checked.value])).toBe(expected);
   });

@@ -9,9 +9,13 @@ function errorOf(code: string | undefined, more: object = {}): Error {
 const UNDER_UNDICI = "fetch failed";
 
 test.each<{ readonly title: string; readonly error: unknown; readonly fault: string | undefined }>([
-  { title: "too many files", error: errorOf("EMFILE", { errno: -24 }), fault: "not-connected" },
   {
-    title: "too many files on the host",
+    title: "too many open files",
+    error: errorOf("EMFILE", { errno: -24 }),
+    fault: "not-connected",
+  },
+  {
+    title: "too many open files on the host",
     error: errorOf("ENFILE", { errno: -23 }),
     fault: "not-connected",
   },
@@ -51,7 +55,7 @@ test.each<{ readonly title: string; readonly error: unknown; readonly fault: str
     fault: "not-connected",
   },
   {
-    title: "our own time-out",
+    title: "our own timeout",
     error: new DOMException("late", "TimeoutError"),
     fault: "timed-out",
   },

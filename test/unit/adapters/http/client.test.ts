@@ -47,7 +47,7 @@ test("a CA file that was missing is read again for the next request", async () =
   expect((await client.send({ ...GET, url })).status).toBe(200);
 });
 
-test("closing ends an unread body and rejects later requests", async () => {
+test("closing aborts an unread body and rejects later requests", async () => {
   const url = await serve((_, response) => response.write("unfinished"));
   const client = openClient();
   await client.send({ ...GET, url });

@@ -15,7 +15,7 @@ test.each([
   ["corp.example:8443", "corp.example:443", false],
   ["corp.example", "a.example,*", true],
   ["corp.example", "", false],
-])("%s with NO_PROXY=%s goes directly: %s", (host, noProxy, isDirect) => {
+])("%s with NO_PROXY=%s bypasses the proxy: %s", (host, noProxy, isDirect) => {
   expect(bypassesProxy(new URL(`https://${host}`), noProxy)).toBe(isDirect);
 });
 

@@ -8,7 +8,7 @@ test.each([
   ["git::https://git.example/a/b/c.git/web?ref=v1", "https://git.example/a/b/c.git", "web"],
   ["https://git.example/a/b/_git/c/web?ref=v1", "https://git.example/a/b/_git/c", "web"],
   ["git@git.example:team/repo.git//web?ref=v1", "git@git.example:team/repo.git", "web"],
-])("splits %s", (entry, url, folder) => {
+])("splits %s into URL, folder and ref", (entry, url, folder) => {
   expect(isRemote(entry)).toBe(true);
   expect(parseRemoteBase(entry)).toEqual({ url, folder, ref: "v1" });
 });

@@ -23,7 +23,7 @@ function finishJobs({ cluster }: FakeStack, events: string[]): void {
   }
 }
 
-/** One pass. A killed agent is replaced by one that knows only what the cluster holds. */
+/** Runs one pass. If the agent is killed, returns a new one without its in-memory state. */
 async function passOrRestart(fake: FakeStack): Promise<FakeStack> {
   try {
     await fake.stack.source.fetch();
@@ -35,7 +35,10 @@ async function passOrRestart(fake: FakeStack): Promise<FakeStack> {
   }
 }
 
-/** Installs, upgrades and goes back. The agent dies just before its write number `killAt`. */
+/**
+ * Installs, upgrades and rolls back. The agent is killed just before write number `killAt`; 0 never
+ * kills it.
+ */
 async function runScenario(killAt: number): Promise<{ events: string[]; writes: number }> {
   let fake = openFakeStack();
   const seen = { events: new Array<string>(), writes: 0 };

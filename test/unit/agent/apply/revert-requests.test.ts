@@ -24,6 +24,7 @@ interface Setting {
   readonly error?: ClusterError["code"];
 }
 
+/** Acknowledges a revert request, and returns the outcome followed by the requests sent. */
 async function answer({ outcome, mayWrite = true, error: refusal }: Setting = {}): Promise<string> {
   const cluster = new FakeCluster();
   const live = asking();
@@ -47,7 +48,11 @@ function written(live: JsonObject): Outcome {
 }
 
 test.each<[string, Setting, string]>([
-  ["alone", {}, "written, patch ConfigMap/shop/a"],
+  [
+    "the annotation is removed from an object without a step",
+    {},
+    "written, patch ConfigMap/shop/a",
+  ],
   [
     "the annotation is removed after the object's step",
     { outcome: written },
@@ -59,13 +64,13 @@ test.each<[string, Setting, string]>([
     "",
   ],
   ["the annotation stays once writes are no longer allowed", { mayWrite: false }, "skipped"],
-  ["a race", { error: "conflict" }, "conflict, patch ConfigMap/shop/a"],
+  ["a concurrent write is a conflict", { error: "conflict" }, "conflict, patch ConfigMap/shop/a"],
   [
     "an admission denial is an error, not a conflict",
     { error: "invalid" },
     "refused, patch ConfigMap/shop/a",
   ],
-  ["not allowed", { error: "forbidden" }, "refused, patch ConfigMap/shop/a"],
+  ["a forbidden patch is an error", { error: "forbidden" }, "refused, patch ConfigMap/shop/a"],
 ])("%s", async (_, setting, line) => {
   expect(await answer(setting)).toBe(line);
 });

@@ -12,7 +12,7 @@ import { manifest, yaml } from "../../../support/plan/graph-builders.ts";
 import { writeStep } from "../../../support/plan/plan-builder.ts";
 import { appliedAt, keyFrom, NEW, snapshotOf } from "../../../support/plan/snapshot-builder.ts";
 
-/** A create of a ConfigMap after others. */
+/** A step that creates the ConfigMap `name` after the ConfigMaps in `after`. */
 function create(name: string, ...after: readonly string[]): WriteStep {
   return writeStep(`ConfigMap/shop/${name}`, {
     why: "create",
@@ -35,7 +35,10 @@ async function execute(
   return steps.map((step) => brief(step, outcomes.get(objectKey(step.ref.id))));
 }
 
-/** `a written`, `b refused forbidden`, `c written in 2`. */
+/**
+ * Formats a step's outcome, such as `a written`, `b refused forbidden` or, for two requests, `c
+ * written in 2`.
+ */
 function brief(step: WriteStep, outcome: Outcome | undefined): string {
   if (outcome === undefined) return "no outcome";
   const { name } = step.ref.id;

@@ -32,7 +32,7 @@ test.each([
     told: [expect.stringContaining("changes to 100 of them do not restart pods")],
   },
 ])(
-  "with $count opted-in workloads, $named Secrets are watched by name, and any others cause one warning per revision",
+  "with $count opted-in workloads, $watchedCount Secrets are watched by name, and any others cause one warning per revision",
   ({ count, named, told }) => {
     const { stack, warnings } = openFakeStack();
     const desired = optedInWorkloads(count);

@@ -11,7 +11,7 @@ import { keyOf } from "../../../support/plan/snapshot-builder.ts";
 const REF = configMapRef("shop", "a");
 const NAMED: Selection = { ...CONFIG_MAPS, namespace: "shop", name: "a" };
 
-/** The ConfigMap `a` at a resourceVersion, `u@7` with a uid of its own. */
+/** The ConfigMap `a` at `<uid>@<resourceVersion>`, such as `u@7`. */
 function objectAt(written: string): JsonObject {
   const [uid = "", resourceVersion = ""] = written.split("@");
   return {
@@ -25,15 +25,15 @@ interface Watch {
   readonly kind: WatchState["kind"];
   /** The watch's resource version. */
   readonly at?: string;
-  /** The version of `a` that the watch shows. */
+  /** The version of `a` in the watch's cache, as `<uid>@<resourceVersion>`. */
   readonly shows?: string;
 }
 
 interface Row {
   readonly title: string;
-  /** What our own write of `a` returned. */
+  /** The version of `a` that our own write returned. */
   readonly written?: string;
-  /** A GET did not find it. */
+  /** Whether a GET found no `a`. */
   readonly isAbsent?: boolean;
   readonly watch?: Watch;
   /** A watch by name, in addition to the one by label. */
@@ -145,7 +145,7 @@ describe("an observed object that we have not written", () => {
       named: { kind: "synced", at: "9", shows: "u@7" },
       sees: "u@7",
     },
-  ])("$title: $sees", (row) => {
+  ])("$title: $expected", (row) => {
     expect(brief(observationOf(row))).toBe(row.sees);
   });
 });
@@ -153,19 +153,19 @@ describe("an observed object that we have not written", () => {
 describe("an observed object after our own write", () => {
   test.each<Row>([
     {
-      title: "the watch is behind: our write counts",
+      title: "our write is used while the watch is behind",
       written: "u@10",
       watch: { kind: "synced", at: "9", shows: "u@7" },
       sees: "u@10",
     },
     {
-      title: "the watch is behind and shows nothing: our create counts",
+      title: "our create is used while the watch is behind and empty",
       written: "u@10",
       watch: { kind: "synced", at: "9" },
       sees: "u@10",
     },
     {
-      title: "the watch has caught up: it counts",
+      title: "the watch is used once it has caught up",
       written: "u@10",
       watch: { kind: "synced", at: "10", shows: "u@10" },
       sees: "u@10",
@@ -213,7 +213,7 @@ describe("an observed object after our own write", () => {
       watch: { kind: "synced", at: "9" },
       sees: "u@10",
     },
-  ])("$title: $sees", (row) => {
+  ])("$title: $expected", (row) => {
     expect(brief(observationOf(row))).toBe(row.sees);
   });
 

@@ -5,7 +5,7 @@ import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import type { Heartbeat, LeasePort } from "../../../../src/ports/lease-port.ts";
 import { FakeClock } from "../../../support/time/fake-clock.ts";
 
-/** Replicas on Leases in memory that never expire. */
+/** A group of replicas that share in-memory Leases, which never expire. */
 function openGroup(stacks: number) {
   const clock = new FakeClock();
   const names = Array.from({ length: stacks }, (_, index) => `stack-${index}`);
@@ -57,7 +57,7 @@ function openGroup(stacks: number) {
     return replica;
   }
 
-  /** Returns each replica's number of Leases afterwards. */
+  /** Runs the replicas for that long, and returns the number of Leases that each holds. */
   async function run(seconds: number): Promise<number[]> {
     for (let passed = 0; passed < seconds; passed += 2) {
       for (const replica of replicas) await replica.tick();
@@ -72,14 +72,17 @@ test.each([
   [9, [3, 3, 3]],
   [4, [2, 1, 1]],
   [2, [1, 1, 0]],
-])("%i stacks end as %j, and no stack moves twice", async (stacks, shares) => {
-  const { add, run } = openGroup(stacks);
-  const first = add("a");
-  expect(await run(2)).toEqual([stacks]);
-  const all = [first, add("b"), add("c")];
-  expect(await run(60)).toEqual(shares);
-  expect(all.flatMap(({ events }) => events)).toHaveLength(stacks - shares[0]);
-});
+])(
+  "%i stacks are spread over three replicas as %j, and no stack moves twice",
+  async (stacks, shares) => {
+    const { add, run } = openGroup(stacks);
+    const first = add("a");
+    expect(await run(2)).toEqual([stacks]);
+    const all = [first, add("b"), add("c")];
+    expect(await run(60)).toEqual(shares);
+    expect(all.flatMap(({ events }) => events)).toHaveLength(stacks - shares[0]);
+  },
+);
 
 test.each([{ readable: 3 }, { group: "other" }])(
   "nothing is handed to a replica with %j",

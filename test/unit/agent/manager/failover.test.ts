@@ -57,7 +57,7 @@ test.each([100, 1_500, 2_900, 3_900])(
   },
 );
 
-test("a holder of an older version gets the whole duration", async () => {
+test("a Lease of an older Lockstep version is taken over only after its full duration", async () => {
   const { server, start, timeUntil } = openElection();
   (await start("leader")).kill();
   server.lease.spec.holderIdentity = "older";

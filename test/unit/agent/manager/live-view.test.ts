@@ -41,6 +41,7 @@ function step(name: string, why: PassStep["why"], kind: PassStep["kind"] = "writ
   return { id: `ConfigMap/shop/${name}`, why, kind };
 }
 
+/** Formats a record as `revision state [steps] applied/reverted/refused/held +idle passes`. */
 function brief({ revision, inSync, steps, counts, quietPasses }: PassRecord): string {
   const done = steps.map((each) => `${each.id.split("/").at(-1) ?? ""} ${each.done}`).join(", ");
   const { applied, reverted, refused, held } = counts;
@@ -54,25 +55,25 @@ function history(...passes: readonly Pass[]): readonly string[] {
 }
 
 test.each<[string, readonly Pass[], readonly string[]]>([
-  ["the first pass", [{}], ["c1 in sync [] 0/0/0/0 +0"]],
+  ["the first pass is recorded", [{}], ["c1 in sync [] 0/0/0/0 +0"]],
   ["idle passes are counted on the previous record", [{}, {}, {}], ["c1 in sync [] 0/0/0/0 +2"]],
   [
-    "a new commit",
+    "a new commit starts a record",
     [{}, { revision: "c2" }],
     ["c2 in sync [] 0/0/0/0 +0", "c1 in sync [] 0/0/0/0 +0"],
   ],
   [
-    "the number of held objects grows",
+    "a change in the number of held objects starts a record",
     [{ held: 1 }, { held: 1 }, { held: 2 }],
     ["c1 open [] 0/0/0/2 +0", "c1 open [] 0/0/0/1 +1"],
   ],
   [
-    "out of sync without a write",
+    "going out of sync without a write starts a record",
     [{}, { inSync: false }],
     ["c1 open [] 0/0/0/0 +0", "c1 in sync [] 0/0/0/0 +0"],
   ],
   [
-    "writes of all kinds",
+    "each kind of write is listed and counted",
     [
       {
         steps: [

@@ -16,7 +16,7 @@ function valueOf({ cluster }: FakeStack, id = A): unknown {
   return cluster.objects.get(keyFrom(id))?.["data"];
 }
 
-/** Two ConfigMaps, `b` after `a`, that hold the value. */
+/** The manifests of two ConfigMaps with this value. `b` depends on `a`. */
 function pair(value: string): Record<string, string> {
   const after = "{ lockstep.dev/after: ConfigMap/shop/a@exists }";
   return { "a.yaml": configMapText("a", value), "b.yaml": configMapText("b", value, after) };
@@ -66,7 +66,9 @@ describe("runStack", () => {
     function writesOfA(): number {
       return fake.cluster.writes().filter((line) => line.endsWith(A)).length;
     }
-    /** Writes against us ten times a second, for twenty seconds. */
+    /**
+     * Edits the ConfigMap ten times a second for twenty seconds, and returns the number of reverts.
+     */
     async function fight(): Promise<number> {
       const before = writesOfA();
       for (let round = 0; round < 200; round += 1) {

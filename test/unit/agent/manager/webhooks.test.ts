@@ -31,9 +31,9 @@ describe("a webhook", () => {
     ["the stack's repository", [URL], 1],
     ["its SSH URL among others", ["https://x.example/y", "git@git.example:team/stack.git"], 1],
     ["another repository", ["https://git.example/team/other"], 0],
-    ["none", [], 1],
+    ["no repository", [], 1],
     ["something that is not a URL", ["team/stack"], 1],
-  ])("that names %s: %s triggers %s stacks", async (_, named, count) => {
+  ])("that names %s (%j) triggers a fetch only for matching stacks", async (_, named, count) => {
     const { desk: router, source } = await openRouted();
     expect(router.trigger(named)).toBe(count);
     await settle();

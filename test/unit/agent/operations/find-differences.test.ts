@@ -7,17 +7,20 @@ import { editObject } from "../../../support/agent/server-side-apply.ts";
 test.each([
   ["edited", []],
   ["other", ["past"]],
-])("after a reverted edit and a commit of the value %j, drift lists %j", async (value, states) => {
-  const fake = openFakeStack();
-  const { clock, cluster, source } = fake;
-  source.commit({ "a.yaml": configMapText("a", "old") });
-  runFakeStack(fake);
-  await clock.pass(5_000);
-  const live = cluster.objects.get("ConfigMap/shop/a");
-  cluster.put(editObject(live, "kubectl-edit", { data: { x: "edited" } }));
-  await clock.pass(5_000);
-  source.commit({ "a.yaml": configMapText("a", value) });
-  await clock.pass(60_000);
-  const { differences } = await findDifferences(openFakeStack({ like: fake }).stack);
-  expect(differences.map(({ state }) => state)).toEqual(states);
-});
+])(
+  "after a reverted edit and a commit of the value %j, the differences have the states %j",
+  async (value, states) => {
+    const fake = openFakeStack();
+    const { clock, cluster, source } = fake;
+    source.commit({ "a.yaml": configMapText("a", "old") });
+    runFakeStack(fake);
+    await clock.pass(5_000);
+    const live = cluster.objects.get("ConfigMap/shop/a");
+    cluster.put(editObject(live, "kubectl-edit", { data: { x: "edited" } }));
+    await clock.pass(5_000);
+    source.commit({ "a.yaml": configMapText("a", value) });
+    await clock.pass(60_000);
+    const { differences } = await findDifferences(openFakeStack({ like: fake }).stack);
+    expect(differences.map(({ state }) => state)).toEqual(states);
+  },
+);

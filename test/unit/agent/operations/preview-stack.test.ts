@@ -3,7 +3,7 @@ import { previewStack } from "../../../../src/agent/operations/preview.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 
-/** A stack that was in sync once, after a restart. */
+/** Syncs a stack, and reopens it as after a restart. */
 async function reopen(): Promise<FakeStack> {
   const before = openFakeStack();
   before.source.commit({ "a.yaml": configMapText("a", "1") });

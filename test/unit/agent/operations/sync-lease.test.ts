@@ -36,6 +36,7 @@ async function syncSlowly(isOnePass: boolean, takenAtMs?: number): Promise<unkno
   return [await error, kind, lease.released ? "released" : "not released"];
 }
 
+// The result is the error, whether the ConfigMap exists, and whether the Lease was released.
 test.each([true, false])(
   "a slow sync renews its Lease and writes (one pass: %s)",
   async (isOnePass) => {
@@ -43,7 +44,7 @@ test.each([true, false])(
   },
 );
 
-test("a single pass that loses its Lease writes nothing and says why", async () => {
+test("a single pass that loses its Lease writes nothing and reports why", async () => {
   expect(await syncSlowly(true, 16_000)).toEqual([
     expect.stringContaining("lost its Lease"),
     "absent",

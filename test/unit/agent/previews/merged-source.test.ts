@@ -1,7 +1,10 @@
 import { expect, test } from "vitest";
 import { mergeSource } from "../../../../src/agent/previews/merged-source.ts";
 
-/** One file in three commits. Its text is its blob id, with commas for line breaks; `-` is a missing file. */
+/**
+ * Merges three versions of a file. Commas stand for line breaks and `-` for a missing file. Returns
+ * the merged text or an error code.
+ */
 async function merged(mergeBase: string, tip: string, head: string): Promise<string> {
   const texts = { mergeBase, tip, head };
   const repository = {

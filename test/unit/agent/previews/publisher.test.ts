@@ -69,7 +69,7 @@ async function open(stack: Parameters<typeof openFakeStack>[0] = {}) {
   };
 }
 
-test("50 unchanged pull requests cause no render, after a restart or an unrelated commit either", async () => {
+test("50 unchanged pull requests are not rendered again, even after a restart or an unrelated commit", async () => {
   const shop = await open();
   for (let index = 0; index < 25; index += 1) {
     shop.propose({ "a.yaml": configMapText("a", `new-${index}`) });
@@ -103,7 +103,7 @@ test("an error in one pull request does not affect the others, and is retried af
   expect([...shop.comments.keys()]).toEqual([2, 1]);
 });
 
-test("a forge that hangs does not hold the sync", async () => {
+test("a forge that hangs does not block the sync", async () => {
   const shop = await open();
   shop.propose({ "a.yaml": configMapText("a", "new") });
   await new Promise((reached) => {

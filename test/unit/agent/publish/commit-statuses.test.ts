@@ -68,7 +68,7 @@ test("success is final, also after a restart", async () => {
   expect(states()).toEqual(["a pending", "a success", "b success"]);
 });
 
-test("a commit that keeps flapping leaves room for its outcome", async () => {
+test("a commit that keeps flapping stops at 100 statuses, and still gets its success", async () => {
   const { show, states } = open();
   for (let round = 0; round < 120; round += 1) {
     await show("a", round % 2 === 0 ? "ApplyingChanges" : "Stalled");

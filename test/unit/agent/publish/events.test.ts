@@ -12,7 +12,7 @@ async function pass(fake: FakeStack): Promise<void> {
   await fake.stack.pass();
 }
 
-/** The Events of the next pass, each on one line. */
+/** Runs a pass, and returns its Events as `name: reason: note`. */
 async function eventsOf(fake: FakeStack): Promise<readonly string[]> {
   const before = fake.cluster.events.length;
   await pass(fake);

@@ -42,7 +42,7 @@ test("a commit is promoted after the healthy time, and not again after a restart
 });
 
 test.each(["a new commit", "a missing object", "a restart"])(
-  "%s starts the healthy time again",
+  "%s restarts the wait for promotion",
   async (event) => {
     let fake = open();
     const running = runFakeStack(fake);
@@ -62,7 +62,7 @@ test.each(["a new commit", "a missing object", "a restart"])(
 );
 
 test.each(["mode: observe", "mode: off", "prune: { limit: { objects: 0, percent: 0 } }"])(
-  "a commit that %s keeps from rolling out is not promoted",
+  "with `%s`, a commit that cannot roll out is not promoted",
   async (line) => {
     const fake = open({ config: [line] });
     runFakeStack(fake);

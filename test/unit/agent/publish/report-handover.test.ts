@@ -71,7 +71,7 @@ test("a replica that lost the Lease during a Git outage does not push its old qu
   reportBranch.error = new SourceError("unreachable", "the remote is down");
   first.stack.reports.publish(drifts("a"));
   await first.stack.reports.settle();
-  // The pass that the error requested.
+  // This stands for the pass that the error triggers.
   first.stack.reports.publish(drifts("a"));
   await handOver(first.stack, second.stack);
   reportBranch.error = undefined;
@@ -111,7 +111,7 @@ test("a replica that leads again does not repeat what the other one reported", a
   expect(stored(reportBranch)).toBe("found: c reverted");
 });
 
-test("drift found by the pass that lost the Lease is pushed at once, because the new leader cannot know it", async () => {
+test("drift found by the pass that lost the Lease is pushed at once, because the new leader never saw it", async () => {
   const { first } = await openReplicas();
   const { ledger: reportBranch } = first;
   first.stack.reports.publish(drifts("a"));

@@ -9,8 +9,10 @@ metadata: { name: db }
 stringData: { url: pasted-from-db }
 `;
 
-/** As an earlier release stored them: a password by its name, a value of a Secret, and a harmless one. */
 const [ENTRY] = drifts("a");
+/**
+ * Entries as an earlier release stored them: a password, a value of a Secret, and a harmless value.
+ */
 const EARLIER = [
   { ...ENTRY, path: "/spec/env/[name=DB_PASSWORD]/value", live: "typed-by-hand" },
   { ...ENTRY, path: "/data/x", live: "pasted-from-db" },
@@ -24,7 +26,10 @@ async function runOnce(fake: FakeStack): Promise<void> {
   await fake.stack.recorder.flush();
 }
 
-/** A stack whose state ConfigMap holds these entries in its status and, if asked, in its queue. */
+/**
+ * A stack whose state ConfigMap holds the legacy entries in its status and, if `isQueued`, in its
+ * report queue.
+ */
 async function openUpgraded(isQueued: boolean): Promise<FakeStack> {
   const first = openFakeStack();
   first.source.commit({ "a.yaml": configMapText("a", "1"), "db.yaml": SECRET });

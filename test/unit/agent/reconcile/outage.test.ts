@@ -21,7 +21,7 @@ test("a running agent keeps enforcing its revision while Git is down", async () 
   expect(status.notEnforcing).toBeUndefined();
 });
 
-test("a first fetch that hangs withdraws the stored status until it ends", async () => {
+test("while the first fetch hangs, the stored status is out of sync and not enforcing", async () => {
   const fake = openFakeStack({ like: await openSynced() });
   const answered = new AbortController();
   fake.source.onRequest = async () => {

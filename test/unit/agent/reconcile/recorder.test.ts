@@ -10,7 +10,7 @@ const A = "ConfigMap/shop/a";
 const STATE = "apply ConfigMap/agents/lockstep-shop";
 const SECRET = { "b.yaml": "apiVersion: v1\nkind: Secret\nmetadata: { name: b }\n" };
 
-/** A stack whose `a` and `b` are applied; the clock has moved on. */
+/** A stack whose ConfigMap `a` and Secret `b` are applied. */
 async function openSynced(): Promise<FakeStack> {
   const fake = openFakeStack();
   fake.source.commit({ "a.yaml": configMapText("a", "1"), ...SECRET });
@@ -19,7 +19,7 @@ async function openSynced(): Promise<FakeStack> {
   return fake;
 }
 
-/** One pass at the branch's tip, long after the one before. */
+/** Advances the clock by ten seconds, fetches, and runs one pass. */
 async function pass(fake: FakeStack) {
   await fake.clock.pass(10_000);
   await fake.stack.source.fetch();

@@ -26,7 +26,7 @@ test("a persistent writer is reverted five times at once, then after 1, 2 and ev
     const contested = running.statuses.at(-1)?.fights.some((each) => each.contested);
     if (second > 10) conditions.add(String(contested));
   }
-  // 5 in the first seconds, then at about 1, 3 and 8 minutes.
+  // Five reverts in the first seconds, then one each at about 1, 3 and 8 minutes.
   expect(countOf(A) - before.object).toBe(8);
   expect(conditions).toEqual(new Set(["true"]));
   expect(running.statuses.at(-1)?.fights).toMatchObject([

@@ -6,14 +6,17 @@ test.each([
   ["ConfigMap/shop/a", "throttled", false],
   ["lockstep-shop", "throttled", false],
   ["ConfigMap/shop/a", "forbidden", true],
-] as const)("after a write of %s is %s, a sync ends: %s", async (name, code, hasFinished) => {
-  const { stack, source, cluster } = openFakeStack();
-  source.commit({ "a.yaml": configMapText("a", "1") });
-  cluster.onRequest = (line) => {
-    if (line.startsWith("apply") && line.endsWith(name)) throw new ClusterError(code, "no");
-  };
-  await stack.source.fetch();
-  await stack.pass();
-  expect(stack.status.refusals).toMatchObject([{ code }]);
-  expect(stack.hasFinished).toBe(hasFinished);
-});
+] as const)(
+  "after a write of %s fails as %s, the sync has finished: %s",
+  async (name, code, hasFinished) => {
+    const { stack, source, cluster } = openFakeStack();
+    source.commit({ "a.yaml": configMapText("a", "1") });
+    cluster.onRequest = (line) => {
+      if (line.startsWith("apply") && line.endsWith(name)) throw new ClusterError(code, "no");
+    };
+    await stack.source.fetch();
+    await stack.pass();
+    expect(stack.status.refusals).toMatchObject([{ code }]);
+    expect(stack.hasFinished).toBe(hasFinished);
+  },
+);

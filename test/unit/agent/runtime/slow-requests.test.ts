@@ -11,7 +11,7 @@ import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const X = "ConfigMap/shop/x";
 
-/** `z` depends on `x`; `y` is unrelated. */
+/** The ConfigMaps `x`, `y` and `z` with this value. `z` depends on `x`; `y` is unrelated. */
 function files(value: string) {
   return {
     "x.yaml": configMapText("x", value),
@@ -29,7 +29,7 @@ async function openSynced() {
   return { ...fake, running };
 }
 
-/** Each matching request takes this long, and then succeeds or throws the error. */
+/** Delays each matching request, which then succeeds or throws `error`. */
 function delay(
   { clock, cluster }: FakeStack,
   request: string | RegExp,
@@ -49,6 +49,7 @@ function live({ cluster }: FakeStack, name: string) {
   return cluster.objects.get(keyFrom(`ConfigMap/shop/${name}`)) ?? {};
 }
 
+/** The live values of `x`, `y` and `z`, one character each. `9` is an edit, and `-` is absent. */
 function values(fake: FakeStack) {
   return ["x", "y", "z"].map((name) => textAt(live(fake, name), "data", "x") ?? "-").join("");
 }
@@ -57,6 +58,7 @@ function edit(fake: FakeStack, name: string) {
   fake.cluster.put(editObject(live(fake, name), "kubectl-edit", { data: { x: "9" } }));
 }
 
+/** Whether the stack is in sync: first in memory, then in the state ConfigMap. */
 async function inSync({ stack }: FakeStack) {
   return [stack.status.inSync, (await stack.state.readStatus())?.inSync];
 }

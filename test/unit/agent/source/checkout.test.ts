@@ -20,8 +20,7 @@ function configMap(name: string, after?: string): string {
 }
 
 /**
- * The validation errors of a revision without their `expected` part, followed by the files that are
- * left out.
+ * The validation errors of a revision without their `expected` part, followed by the skipped files.
  */
 async function problemsOf(files: Readonly<Record<string, string>>): Promise<readonly string[]> {
   const source = new FakeSource();
@@ -108,7 +107,10 @@ describe("an unparsable file causes no errors about objects that it may define",
     "broken.yaml:3:1 not valid YAML: a missing quote, bracket, comma, colon or space";
 
   test.each([
-    ["an edge to it", { "a.yaml": configMap("a", "Deployment.apps/db") }],
+    [
+      "a dependency on an object that may be in it",
+      { "a.yaml": configMap("a", "Deployment.apps/db") },
+    ],
     [
       "an object of the core group beside one of another group",
       {
@@ -119,7 +121,7 @@ describe("an unparsable file causes no errors about objects that it may define",
       },
     ],
     [
-      "a CRD whose kind has no namespace",
+      "a dependency on a kind whose CRD may be in it",
       {
         "a.yaml": objectText("apiVersion: v1, kind: Namespace", {
           name: "a",

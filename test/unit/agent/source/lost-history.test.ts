@@ -4,7 +4,7 @@ import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
-test("after a force-push and a restart, a held object says that its edits are not reverted", async () => {
+test("after a force-push and a restart, a held object reports that its edits are not reverted", async () => {
   const before = openFakeStack();
   const { cluster, clock, source } = before;
   const first = source.commit({ "x.yaml": configMapText("x", "1") });

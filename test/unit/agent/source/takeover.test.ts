@@ -13,7 +13,10 @@ async function sync({ stack }: FakeStack) {
   for (let count = 0; count < 3; count += 1) await stack.pass();
 }
 
-/** The standby knows only the old commit. The leader has applied a newer one that drops `y`. */
+/**
+ * Opens a leader and a standby, and returns the standby. It has only the old commit; the leader has
+ * applied a newer one that drops `y`.
+ */
 async function openReplicas(settings = {}) {
   const leader = openFakeStack();
   const standby = openFakeStack({ like: { ...leader, source: new FakeSource() } });
@@ -89,7 +92,7 @@ test.each([
   { relation: "unknown", tipMs: 2, isApplied: true },
   { relation: "ancestor", tipMs: 0, isApplied: true },
 ])(
-  "a new leader starts from its cached recorded commit, then sees a tip: %j",
+  "a new leader applies a mirror's tip only if it is newer than the recorded commit: %j",
   async ({ relation, tipMs, isApplied }) => {
     const standby = await openReplicas({ mirror: true });
     const { source, stack, recorded } = standby;

@@ -20,7 +20,9 @@ async function pass({ stack }: FakeStack): Promise<void> {
   await stack.pass();
 }
 
-/** The active revision and the errors, such as `1a2b3c4, 1 problem, refused: unreachable`. */
+/**
+ * Formats the active revision and the errors, such as `1a2b3c4, 1 problem, refused: unreachable`.
+ */
 function state({ stack }: FakeStack): string {
   const source = stack.errors.get("source");
   return [
@@ -134,7 +136,7 @@ describe("SourceTracker.activate", () => {
   });
 });
 
-/** An earlier agent had the good commit active, and recorded it in the state ConfigMap. */
+/** A restarted stack whose state ConfigMap records the valid commit `good`. */
 async function restarted(): Promise<{ readonly fake: FakeStack; readonly good: string }> {
   const before = openFakeStack();
   const good = before.source.commit(GOOD);
@@ -182,22 +184,25 @@ describe("a tip that does not descend from the active revision", () => {
     { relation: "unknown", says: [] },
     { relation: "descendant", says: ["the branch was reset to an earlier commit"] },
     { relation: "diverged", says: ["the branch's history was rewritten"] },
-  ] as const)("$relation → $says", async ({ relation, says }) => {
-    const fake = openFakeStack();
-    const good = fake.source.commit(GOOD);
-    await pass(fake);
-    const better = fake.source.commit(BETTER);
-    fake.source.relation = relation;
-    await pass(fake);
-    await pass(fake);
-    const [next, last] = [short(better), short(good)];
-    expect(state(fake)).toBe(next);
-    expect(fake.warnings).toEqual(
-      says.map(
-        (text) => `commit ${next} is not a descendant of the previous revision ${last}: ${text}`,
-      ),
-    );
-  });
+  ] as const)(
+    "a previous revision that is $relation causes the warnings $warnings",
+    async ({ relation, says }) => {
+      const fake = openFakeStack();
+      const good = fake.source.commit(GOOD);
+      await pass(fake);
+      const better = fake.source.commit(BETTER);
+      fake.source.relation = relation;
+      await pass(fake);
+      await pass(fake);
+      const [next, last] = [short(better), short(good)];
+      expect(state(fake)).toBe(next);
+      expect(fake.warnings).toEqual(
+        says.map(
+          (text) => `commit ${next} is not a descendant of the previous revision ${last}: ${text}`,
+        ),
+      );
+    },
+  );
 
   test("causes a warning after a restart with a different repository", async () => {
     const { fake, good } = await restarted();

@@ -11,7 +11,7 @@ import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const WEB = keyFrom("ConfigMap/shop/web");
 
-/** `apps` depends on `infra`, which notices commits only on its schedule. */
+/** Runs two stacks. `apps` depends on `infra`, which notices commits only on its schedule. */
 async function start(where: string) {
   const registry = new StackRegistry();
   const source = new FakeSource();
@@ -162,15 +162,18 @@ test("the stored status of a dependency without a leader is not trusted", async 
 test.each([
   ["1", "apply"],
   ["2", "hold"],
-])("a plan of a commit that sets the dependency from 1 to %s says %s", async (value, action) => {
-  const { commit, infra, loops, options, cluster } = await start("another replica");
-  await Promise.all([loops.apps.stop(), loops.infra.stop()]);
-  commit("2");
-  infra.source.commit({ "renamed.yaml": configMapText("db", value) });
-  const { objects } = await previewStack(openFakeStack(options).stack);
-  expect(objects.map((each) => each.action)).toEqual([action, action]);
-  expect(cluster.writes()).toEqual([]);
-});
+])(
+  "a plan of a commit that changes the dependency's value from 1 to %s has the action %s",
+  async (value, action) => {
+    const { commit, infra, loops, options, cluster } = await start("another replica");
+    await Promise.all([loops.apps.stop(), loops.infra.stop()]);
+    commit("2");
+    infra.source.commit({ "renamed.yaml": configMapText("db", value) });
+    const { objects } = await previewStack(openFakeStack(options).stack);
+    expect(objects.map((each) => each.action)).toEqual([action, action]);
+    expect(cluster.writes()).toEqual([]);
+  },
+);
 
 test.each([
   [10_000, true],

@@ -87,7 +87,7 @@ describe("a state ConfigMap that has not been read", () => {
     fake.source.commit(A);
     const { plan, index } = await planOnce(fake);
     await suspendStack(fake.stack, { reason: "look", until: "" });
-    // As after the Lease changed hands in the middle of a pass.
+    // This happens when the Lease changes hands in the middle of a pass.
     fake.stack.state.invalidate();
     expect(fake.stack.state.allowsWrites).toBe(false);
     await fake.stack.executor.execute(plan, index.scope, () => true);
@@ -103,7 +103,7 @@ describe("watch updates of the state ConfigMap", () => {
     ["9007199254740993", "9007199254740993", "known"],
     ["10", "9", "seen"],
   ])(
-    "with watched version %s and known version %s, the %s content is used",
+    "with version %s from the watch and %s in the cache, the %s content is used",
     async (seen, known, counts) => {
       const { stack, cluster } = openFakeStack();
       await stack.state.write(() => ({ revision: "known" }));

@@ -24,7 +24,7 @@ function stored(cluster: FakeCluster): string {
   return `${scope.kinds.join(",")} in ${scope.namespaces.join(",")} at ${revision}`;
 }
 
-/** Another client updates the state ConfigMap before each of our next `times` writes. */
+/** Makes another client update the state ConfigMap before each of our next `times` writes. */
 function contend(cluster: FakeCluster, times: number): void {
   let left = times;
   cluster.onRequest = (line) => {
@@ -192,7 +192,7 @@ describe("StateStore.read", () => {
   });
 });
 
-test("when the state ConfigMap has vanished behind silent watches, the objects are listed again", async () => {
+test("when the state ConfigMap is deleted while the watches lag, the objects are listed again", async () => {
   const { stack, cluster, source } = openFakeStack();
   async function sync(value: string): Promise<void> {
     source.commit({ "a.yaml": configMapText("a", "1"), "b.yaml": configMapText("b", value) });

@@ -6,6 +6,7 @@ import { describeValidationError } from "../../../../src/core/report/messages/er
 
 const HOUR_MS = 3_600_000;
 
+/** Formats a parsed command as `name key=value …`, or else its errors joined by `|`. */
 function brief(parsed: Parsed<Command>): string {
   if (!parsed.ok) return parsed.problems.map(describeValidationError).join(" | ");
   return Object.entries(parsed.value)
@@ -101,7 +102,7 @@ describe("a valid command line", () => {
     },
     { typed: "--version", command: "version text=0.1.0\n" },
     { typed: "sync --version", command: "version text=0.1.0\n" },
-  ])("lockstep $typed → $command", ({ typed, command }) => {
+  ])("lockstep $commandLine → $command", ({ typed, command }) => {
     expect(brief(parseArguments(typed.split(" "), "0.1.0"))).toBe(command);
   });
 });
@@ -189,7 +190,7 @@ describe("an invalid command line", () => {
       typed: ["plan", "--ref", "topic", "--path", "."],
       problem: "--ref: cannot be combined with --path; expected only one of the two options",
     },
-  ])("lockstep $typed → $problem", ({ typed, problem }) => {
+  ])("lockstep $commandLine → $problem", ({ typed, problem }) => {
     expect(brief(parseArguments(typed, "0.1.0"))).toBe(problem);
   });
 });

@@ -10,7 +10,7 @@ test.each([
   { url: "HTTP://localhost:3000/team/stack", asks: [], says: [] },
   { url: ".lockstep/repository", asks: ["tip"], says: ["not-found"] },
 ])(
-  "`status` before the first sync sends $asks to the repository $url",
+  "`status` before the first sync sends $requests to the repository $url",
   async ({ url, asks, says }) => {
     const { stack, source } = openFakeStack();
     source.error = new SourceError("not-found", "there is no repository yet");

@@ -22,7 +22,7 @@ describe("validation errors, one line each", () => {
       { where: "a.yaml", what: "two\nlines\u001B[31m", expected: "\u202Eone" },
       "a.yaml: two lines\\u001b[31m; expected \\u202eone\n",
     ],
-  ])("%j", (problem, text) => {
+  ])("renders %j", (problem, text) => {
     expect(renderValidationErrors([problem, problem], PLAIN)).toBe(text + text);
   });
 });
@@ -56,7 +56,7 @@ describe("an API or Git error is one sentence with advice", () => {
     ],
     ["", "brand-new", "something", "something (brand-new)"],
     ["", "toString", "an inherited name is no code", "an inherited name is no code (toString)"],
-  ] as const)("%j %s %j", (...[id, code, message, sentence]) => {
+  ] as const)("renders the error %j %s %j", (...[id, code, message, sentence]) => {
     expect(renderApiError({ id, code, message }, PLAIN)).toBe(`error: ${sentence}\n`);
   });
 });
@@ -68,11 +68,14 @@ describe("colour", () => {
     { isTerminal: true, noColor: "1", term: "xterm", coloured: false },
     { isTerminal: true, noColor: undefined, term: "dumb", coloured: false },
     { isTerminal: false, noColor: undefined, term: "xterm", coloured: false },
-  ])("$isTerminal, NO_COLOR=$noColor, TERM=$term → $coloured", ({ coloured, ...environment }) => {
-    const text = renderValidationErrors(
-      [{ where: "a", what: "b", expected: "" }],
-      choosePalette(environment),
-    );
-    expect(text).toBe(coloured ? "\u001B[31ma: b\u001B[0m\n" : "a: b\n");
-  });
+  ])(
+    "terminal: $isTerminal, NO_COLOR=$noColor, TERM=$term → coloured: $coloured",
+    ({ coloured, ...environment }) => {
+      const text = renderValidationErrors(
+        [{ where: "a", what: "b", expected: "" }],
+        choosePalette(environment),
+      );
+      expect(text).toBe(coloured ? "\u001B[31ma: b\u001B[0m\n" : "a: b\n");
+    },
+  );
 });

@@ -35,8 +35,12 @@ test.each([
   { title: "the tip is invalid and an older commit is active", stacks: [badTip], code: 2 },
   { title: "the first commit is invalid", stacks: [badFirst], code: 2 },
   { title: "the cluster is unreachable", stacks: [unreachable], code: 3 },
-  { title: "the worst of several counts", stacks: [held, unreachable, badTip, inSync], code: 3 },
+  {
+    title: "the worst of several stacks decides",
+    stacks: [held, unreachable, badTip, inSync],
+    code: 3,
+  },
   { title: "an invalid tip is worse than a held object", stacks: [held, badTip], code: 2 },
-])("$title → $code", ({ stacks, code }) => {
+])("$title → exit code $code", ({ stacks, code }) => {
   expect(chooseExitCode({ stacks })).toBe(code);
 });

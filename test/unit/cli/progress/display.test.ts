@@ -16,8 +16,8 @@ const drift = driftStatus(WEB, { path: "/spec/template/spec/containers/[name=web
 const MOVES = /\u001B\[\d*[A-Z]|\r/g;
 
 /**
- * Progress on a 60-column terminal or in a pipe. `written` returns the output without cursor
- * movements.
+ * Opens a progress display on a 60-column terminal or in a pipe. `written` returns the new output,
+ * without cursor movements.
  */
 function open(
   isTerminal: boolean,

@@ -45,7 +45,7 @@ const whole = [
   "    Deployment/shop/web waits for Deployment/shop/api: it runs 8.19.2, 9.1.0 wanted (VersionBehind, for 2h5m)",
 ];
 
-test("a row per tier, with what its objects wait for", () => {
+test("the frame has a row per tier, with what its objects wait for", () => {
   expect(progressFrame([stack], view)).toEqual(whole);
 });
 

@@ -153,7 +153,7 @@ describe("at the start", () => {
   });
 });
 
-describe("one change, one line", () => {
+describe("each change prints one line", () => {
   const settled = stackStatus({ objects: [objectStatus(DB)] });
   const open = stackStatus({
     objects: [objectStatus(DB)],
@@ -163,7 +163,7 @@ describe("one change, one line", () => {
   const problem = { where: "a.yaml:1:1", what: "is broken", expected: "" };
   const refusal = { id: DB, code: "quota", message: "exceeded" };
   test.each([
-    { title: "nothing", from: settled, to: settled, told: [] },
+    { title: "an unchanged status prints nothing", from: settled, to: settled, told: [] },
     {
       title: "drift found",
       from: settled,
@@ -239,7 +239,7 @@ describe("one change, one line", () => {
       told: ["syncing commit 5d6e7f8 (previously 1a2b3c4)"],
     })),
     {
-      title: "the same step, done by the next pass",
+      title: "a planned step that the next pass performs",
       from: stackStatus({
         revision: NEXT,
         objects: [objectStatus(DB, { action: "apply", phase: "ApplyingChanges" })],
@@ -253,7 +253,7 @@ describe("one change, one line", () => {
       told: ["StatefulSet/shop/db is applied"],
     },
     {
-      title: "a Job that ended",
+      title: "a Job that completed",
       from: stackStatus({ objects: [objectStatus("Job.batch/a/b", { phase: "ApplyingChanges" })] }),
       to: stackStatus({
         inSync: false,

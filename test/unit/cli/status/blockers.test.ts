@@ -4,7 +4,7 @@ import { ago, blockerStatus, NOW_MS } from "../../../support/documents/status-bu
 
 const view = { name: (id: string) => id, nowMs: NOW_MS };
 
-describe("each reason in words", () => {
+describe("describeBlocker explains each reason code", () => {
   test.each([
     ["TargetNotFound", "", "", "it is neither in the cluster nor in Git"],
     ["TargetNotApplied", "", "", "its own change is not applied yet"],

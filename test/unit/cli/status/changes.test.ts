@@ -74,7 +74,7 @@ test.each([
   ["reverted", "would be reverted"],
   ["contested", "would be reverted after a backoff; the field is contested"],
   ["observed", "left unchanged"],
-])("planned, %s → %s", (action, words) => {
+])("in a plan, the action %s is described as %j", (action, words) => {
   const drift = driftStatus("A/b", { action, at: "" });
   expect(describeChange(drift, { ...view, tense: "planned" })).toBe(
     `A/b: kubectl-edit changed spec.replicas from 3 to 5: ${words}`,

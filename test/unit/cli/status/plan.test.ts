@@ -140,7 +140,7 @@ test.each([
     ],
   },
   {
-    title: "files that hold no object, a few by name",
+    title: "skipped files are counted, and the first five are named",
     stack: stackStatus({
       leftOut: {
         count: 7,
@@ -197,7 +197,7 @@ test.each([
     ],
   },
   {
-    title: "modes, skips and requests in words",
+    title: "modes, skips and revert requests are explained",
     stack: stackStatus({
       inSync: false,
       objects: [

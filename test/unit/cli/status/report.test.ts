@@ -103,7 +103,7 @@ describe("the summary of a stack", () => {
       stackStatus({ inSync: true, objects: [skipped, objectStatus("A/b")] }),
       "in sync at 1a2b3c4 (2 objects, 1 off)",
     ],
-  ])("%# → %s", (stack, sentence) => {
+  ])("summarizes case %# as: %s", (stack, sentence) => {
     expect(text(stack).split("\n")[0]).toBe(`shop: ${sentence}`);
   });
 });

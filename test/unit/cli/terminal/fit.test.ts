@@ -19,7 +19,7 @@ const rows: readonly (readonly [Line, number, string])[] = [
   [["abc"], 0, ""],
 ];
 
-test.each(rows)("%j in %d columns → %s", (line, columns, text) => {
+test.each(rows)("%j cut to %d columns is %s", (line, columns, text) => {
   expect(paintLine(fitLine(line, columns), PLAIN)).toBe(text);
 });
 
@@ -49,6 +49,6 @@ test.each([
   { text: "東京 大阪", columns: 7, lines: ["東京", "大阪"] },
   { text: "", columns: 5, lines: [""] },
   { text: "no room", columns: -3, lines: ["no", "room"] },
-])("$text in $columns columns", ({ text, columns, lines }) => {
+])("wraps $text to $columns columns", ({ text, columns, lines }) => {
   expect(wrapText(text, columns)).toEqual(lines);
 });

@@ -1,7 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { openTerminalFrame } from "../../../../src/cli/terminal/frame.ts";
 
-/** A terminal that understands what a frame writes: `\r`, line feed, cursor up, clear line, clear below, colours. */
+/**
+ * A fake terminal. It interprets `\r`, line feed, cursor up, clear line and clear below, and
+ * ignores colours.
+ */
 class Screen {
   readonly writes: string[] = [];
   #columns: number;
@@ -17,7 +20,7 @@ class Screen {
     return this.#columns;
   }
 
-  /** Makes the window narrower: what is on it wraps, as in a real terminal. */
+  /** Narrows the window and wraps its content, as a real terminal does. */
   narrow(columns: number): void {
     const wrapped = this.#rows.map((row) => row.match(new RegExp(`.{1,${columns}}`, "g")) ?? [""]);
     this.#row = wrapped.slice(0, this.#row).flat().length;
@@ -105,7 +108,7 @@ describe("a frame on a terminal", () => {
     expect(screen.text()).toBe("a log line that is longer\nanother\ntier 0");
   });
 
-  test("its last lines stay when it ends, and the next frame begins below", () => {
+  test("keeps its last lines when it is closed, and the next frame begins below", () => {
     const screen = new Screen(40);
     const frame = openTerminalFrame(screen);
     frame.draw(["in sync"]);

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { briefConfig, stackWith } from "../../../support/cli/config-text.ts";
 
+// Each expected error is `line:column problem -> what is expected`.
 describe("an invalid allow rule is reported with its location", () => {
   const KINDS =
     "an exact name, a prefix and *, or a regular expression between slashes, made of plain characters, . [a-z] \\d \\w \\s ( ) | * + ? {n,m} ^ $";

@@ -6,6 +6,7 @@ import {
   stackWith,
 } from "../../../support/cli/config-text.ts";
 
+// Each expected error is `line:column problem -> what is expected`.
 describe("a report branch that collides with a source branch is rejected", () => {
   const AT =
     "stacks[0].reports.branch conflicts with the source branch of stacks[0] in the same repository -> a dedicated branch: the names must differ, and neither may be a path prefix of the other";
@@ -44,7 +45,7 @@ describe("secrets in the configuration are rejected and never quoted", () => {
       "branch: 'hunter2secret  '",
       "4:61 stacks[0].source.branch is not a valid branch name -> a name such as main or team/main, without refs/heads/, of at most 200 characters",
     ],
-  ])("%s", (key, problem) => {
+  ])("a source with `%s`", (key, problem) => {
     const text = MINIMAL_CONFIG.replace("team/stack }", `team/stack , ${key} }`);
     expect(briefConfig(text)).toEqual([problem]);
     expect(JSON.stringify(readConfig(text))).not.toContain("hunter2secret");
@@ -59,7 +60,7 @@ describe("secrets in the configuration are rejected and never quoted", () => {
     ["ssh://git:hunter2secret@git.example/a", "is not a valid SSH URL"],
     ["ftp://git.example/hunter2secret", "has an unknown scheme"],
     ["https:///hunter2secret", "has no valid host"],
-  ])("%s", (url, what) => {
+  ])("the source URL %s", (url, what) => {
     const text = MINIMAL_CONFIG.replace("https://git.example/team/stack", `"${url}"`);
     const parsed = readConfig(text);
     expect(parsed.ok ? "ok" : parsed.problems.map((problem) => problem.what)).toEqual([

@@ -4,6 +4,7 @@ import { briefConfig, MINIMAL_CONFIG, stackWith } from "../../../support/cli/con
 const LOOPBACK =
   "one of 127.0.0.1, ::1, localhost and a port, such as 127.0.0.1:6443 (0: any free port)";
 
+// Each expected error is `line:column problem -> what is expected`.
 describe("validation errors and their locations", () => {
   test("all errors are reported at once, in file order", () => {
     const text = `clustr: {}

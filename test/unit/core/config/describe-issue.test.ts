@@ -3,7 +3,7 @@ import { z } from "zod";
 import { describeIssue } from "../../../../src/core/config/parsing/issues.ts";
 import { locateYaml } from "../../../../src/core/config/parsing/locations.ts";
 
-/** Plain zod schemas without custom messages, as a future key might use. */
+/** These schemas have no custom messages, like a key that might be added later. */
 test.each([
   { schema: z.object({ a: z.string() }), text: "a: 1", says: "a has the wrong type -> a string" },
   { schema: z.object({ a: z.string() }), text: "b: 1", says: "a is missing -> a string" },
@@ -27,7 +27,7 @@ test.each([
     text: "a: x",
     says: "a has an unsupported value -> another value",
   },
-])("zod's own messages are never shown: $says", ({ schema, text, says }) => {
+])("zod's own messages are never shown: $message", ({ schema, text, says }) => {
   const yaml = locateYaml(text, "a.yaml");
   if (!yaml.ok) throw new Error("the test's YAML is wrong");
   const parsed = schema.safeParse(yaml.value.json);

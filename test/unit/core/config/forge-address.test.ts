@@ -3,7 +3,7 @@ import { readConfig } from "../../../support/cli/config-text.ts";
 
 const githubApp = { appId: 7, privateKeyFile: "app.pem" };
 
-/** The pull request's settings, or the errors. */
+/** Parses a stack, and returns its pull request settings or the errors. */
 function read(source: object, pullRequest?: object): unknown {
   const stacks = [{ name: "shop", source, reports: { pullRequest } }];
   const parsed = readConfig(
@@ -31,7 +31,7 @@ test.each([
   ["https://forgejo.example/x/a/b", {}, "gitea https://forgejo.example/x/api/v1 a/b"],
   ["http://127.0.0.1:3000/a/b", { forge: "gitea" }, "gitea http://127.0.0.1:3000/api/v1 a/b"],
   ["https://github.com/a/b", { repository: "c/d" }, "github https://api.github.com c/d"],
-])("%s with %j is %s", (url, written, expected) => {
+])("the source %s with the settings %j resolves to %s", (url, written, expected) => {
   const [forge, api, repository] = expected.split(" ");
   expect(read({ url }, { ...written, tokenFile: "t" })).toMatchObject({ forge, api, repository });
 });
@@ -43,9 +43,12 @@ test.each([
   [{ url, tokenFile: "git" }, { tokenEnv: "API" }, { tokenEnv: "API", tokenFile: undefined }],
   [{ url: "git@github.com:a/b", githubApp }, {}, { githubApp }],
   [{ url, githubApp }, { tokenFile: "api" }, { githubApp: undefined, tokenFile: "api" }],
-])("the API's credentials for %j and %j", (source, written, expected) => {
-  expect(read(source, written)).toMatchObject(expected);
-});
+])(
+  "infers the API's credentials from the source %j and the settings %j",
+  (source, written, expected) => {
+    expect(read(source, written)).toMatchObject(expected);
+  },
+);
 
 test.each([
   [{ url: "https://git.example/a/b", tokenFile: "t" }, {}, "forge is missing"],
@@ -56,6 +59,6 @@ test.each([
   [{ url, githubApp }, { forge: "gitea" }, "only with GitHub"],
   [{ url: "git@github.com:a/b", githubApp }, undefined, "needs the HTTPS URL"],
   [{ url: "./folder", githubApp }, undefined, "needs the HTTPS URL"],
-])("%j with %j is an error: %s", (source, written, expected) => {
+])("the source %j with the settings %j is an error: %s", (source, written, expected) => {
   expect(read(source, written)).toEqual([expect.stringContaining(expected)]);
 });

@@ -3,6 +3,7 @@ import { briefConfig, readConfig, stackWith } from "../../../support/cli/config-
 
 const CONDITION = `a condition such as status.phase == "Ready" && status.replicas >= 3`;
 
+// Each expected error is `line:column problem -> what is expected`.
 describe("health", () => {
   test("expressions and paths are parsed with the configuration", () => {
     const parsed = readConfig(

@@ -67,7 +67,7 @@ const SECRETS = {
   templates: [],
 };
 
-/** The other report keys have their own tests. */
+/** Matches only two report keys; the others have their own tests. */
 const REPORTS: unknown = expect.objectContaining({ path: "drift-reports", everyMs: 300_000 });
 
 describe("a valid configuration", () => {
@@ -255,7 +255,7 @@ describe("a file that is not a YAML mapping of unique keys is rejected", () => {
     ],
     ["[".repeat(5000), "1:1 the file is nested too deeply -> at most 64 levels"],
     ["a: b\n".repeat(300_000), "1:1 the file is too large -> at most 1 MiB"],
-  ])("%#", (text, problem) => {
+  ])("invalid file %#", (text, problem) => {
     expect(briefConfig(text)).toEqual([problem]);
   });
 });

@@ -4,7 +4,7 @@ import { briefConfig, readConfig, stackWith } from "../../../support/cli/config-
 const WHOLE =
   "reports: { pullRequest: { forge: gitea, api: https://git.example/api/v1, repository: team/stack, tokenFile: token } }";
 
-/** The complete section, with `from` replaced by `to`. */
+/** A configuration with the complete `pullRequest` section, in which `from` is replaced by `to`. */
 function whole(from: string, to: string): string {
   return stackWith(WHOLE.replace(from, to));
 }
@@ -40,11 +40,7 @@ test("offer is converted to milliseconds, and people accepts manager patterns", 
 });
 
 test.each([
-  [
-    "GitHub itself",
-    "gitea, api: https://git.example/api/v1",
-    "github, api: https://api.github.com",
-  ],
+  ["github.com", "gitea, api: https://git.example/api/v1", "github, api: https://api.github.com"],
   [
     "GitHub Enterprise",
     "gitea, api: https://git.example/api/v1",
@@ -56,7 +52,7 @@ test.each([
     "api: https://git.example/gitlab/api/v4",
   ],
   [
-    "groups of groups",
+    "GitLab subgroups",
     "gitea, api: https://git.example/api/v1, repository: team/stack",
     "gitlab, api: https://git.example/api/v4, repository: a/b/c/stack",
   ],
@@ -176,7 +172,7 @@ test.each([
   ["reports: { branch: lockstep/demo/shop-adopt/x }", "other", "stacks[1].reports.branch"],
   ["reports: { branch: drift }", "other", "ok"],
 ])(
-  "the pull request's branch must not collide with a report branch: %s of %s",
+  "the pull request's branch must not collide with a report branch: %s in stack %s",
   (reports, name, of) => {
     const text = `${stackWith(WHOLE)}  - { name: ${name}, source: { url: https://git.example/team/stack.git }, ${reports} }\n`;
     expect(briefConfig(text)).toEqual([

@@ -34,6 +34,6 @@ test.each([
   ["team/stack", undefined],
   ["", undefined],
   [`https://git.example/${"x".repeat(2048)}`, undefined],
-])("%s -> %s", (url, key) => {
+])("the key of %s is %s", (url, key) => {
   expect(repositoryKey(url)).toBe(key);
 });

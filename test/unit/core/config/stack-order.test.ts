@@ -5,7 +5,7 @@ import {
 } from "../../../../src/core/plan/stacks/related.ts";
 import { briefConfig, readConfig } from "../../../support/cli/config-text.ts";
 
-/** Stacks a, b and c of one repository. */
+/** A configuration whose stacks are named a, b and c, and share one repository. */
 function configOf(stacks: readonly object[]): string {
   return JSON.stringify({
     cluster: { name: "demo", connect: "kubeconfig" },

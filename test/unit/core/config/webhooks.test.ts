@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { briefConfig, readConfig } from "../../../support/cli/config-text.ts";
 
-/** `hooks` begins at 2:17. */
+/** A configuration whose `agent.hooks` value begins at line 2, column 17. */
 function withHooks(hooks: string, more = ""): string {
   return `cluster: { name: demo, connect: kubeconfig }
 agent: { hooks: ${hooks}${more} }

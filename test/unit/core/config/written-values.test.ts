@@ -29,7 +29,7 @@ describe("a duration", () => {
     ["1m1m", undefined],
     [" 1m", undefined],
     ["1M", undefined],
-  ])("%s", (text, ms) => {
+  ])("%j parses to %s ms", (text, ms) => {
     expect(parseDuration(text)).toBe(ms);
   });
 });
@@ -45,7 +45,7 @@ describe("a listen address", () => {
     ["::1:8080", "none"],
     ["host:80 80", "none"],
     ["-host:80", "none"],
-  ])("%s", (text, expected) => {
+  ])("%j parses to %s", (text, expected) => {
     const listen = parseListen(text);
     expect(listen === undefined ? "none" : `${listen.host} ${listen.port}`).toBe(expected);
   });
@@ -73,7 +73,7 @@ describe("a branch name", () => {
     ["a\u0007", false],
     ["refs/heads/a", false],
     ["a".repeat(201), false],
-  ])("%s", (text, isWellFormed) => {
+  ])("%j is valid: %s", (text, isWellFormed) => {
     expect(checkBranch(text).ok).toBe(isWellFormed);
   });
 });
@@ -96,7 +96,7 @@ describe("a cron expression", () => {
     ["*/0 * * * *", "has an invalid minute (0 to 59)"],
     ["1,,2 * * * *", "has an invalid minute (0 to 59)"],
     ["60 * * * * *", "has an invalid second (0 to 59)"],
-  ])("%s", (text, expected) => {
+  ])("%j: %s", (text, expected) => {
     const checked = checkSchedule(text);
     expect(checked.ok ? "ok" : checked.what).toBe(expected);
   });
@@ -130,7 +130,7 @@ describe("the manager of an allow rule", () => {
     ["/\\p{L}/", "uses unsupported regular expression syntax"],
     ["/[]/", "uses unsupported regular expression syntax"],
     ["/((a+)b)*/", "has nested quantifiers"],
-  ])("%s", (text, expected) => {
+  ])("%j: %s", (text, expected) => {
     const checked = checkManagerPattern(text);
     expect(checked.ok ? "ok" : checked.what).toBe(expected);
   });
@@ -146,7 +146,7 @@ describe("suggestions for a misspelt key", () => {
     ["uri", "url"],
     ["zzz", undefined],
     ["x".repeat(50_000), undefined],
-  ])("%s", (written, meant) => {
+  ])("%s is corrected to %s", (written, meant) => {
     expect(suggestKey(written, ["url", "branch", "path", "tokenFile"])).toBe(meant);
   });
 });

@@ -10,6 +10,7 @@ import { compilePattern } from "../../../../src/core/drift/ownership/rules/field
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { ownershipRules } from "../../../support/drift/drift-finding.ts";
 
+/** The other fields that a manager owns. Owning the status or a finalizer marks a controller. */
 const ROLES = {
   status: { "f:status": { "f:phase": {} } },
   finalizer: { "f:metadata": { "f:finalizers": { 'v:"x/y"': {} } } },
@@ -66,13 +67,16 @@ describe("an addition that no rule covers", () => {
     ["binaryData.a", "script", "none", true, CONFIG_MAP],
     ["data.a", "script", "none", false, { ...CONFIG_MAP, data: { b: "" } }],
     ["metadata.annotations.a", "script", "none", false, CONFIG_MAP],
-  ])("%s by %s (role: %s) stays: %s", (...[path, manager, role, stays, git]) => {
-    const { entry, ...context } = written(git, manager, role, { spec });
-    expect(inferAllowance(entry, fields(path), context) !== undefined).toBe(stays);
-    expect(
-      inferAllowance(entry, fields(path), { ...context, rules: { ...RULES, isStrict: true } }),
-    ).toBeUndefined();
-  });
+  ])(
+    "%s added by %s (other owned fields: %s) is allowed: %s",
+    (...[path, manager, role, stays, git]) => {
+      const { entry, ...context } = written(git, manager, role, { spec });
+      expect(inferAllowance(entry, fields(path), context) !== undefined).toBe(stays);
+      expect(
+        inferAllowance(entry, fields(path), { ...context, rules: { ...RULES, isStrict: true } }),
+      ).toBeUndefined();
+    },
+  );
 });
 
 describe("a controller's change inside an atomic list", () => {
@@ -123,7 +127,7 @@ describe("catalogue rules", () => {
     ["Namespace", "/metadata/labels/team", "rancher", false, {}],
     ["Secret", "/data/a", "controller", true, { "sealedsecrets.bitnami.com/patch": "true" }],
     ["Secret", "/data/a", "controller", false, {}],
-  ])("on a %s, %s added by %s stays: %s", (...[kind, path, manager, stays, annotations]) => {
+  ])("on a %s, %s added by %s is allowed: %s", (...[kind, path, manager, stays, annotations]) => {
     const git = { apiVersion: "v1", kind, metadata: { annotations } };
     const { entry, id } = written(git, manager, "none");
     expect(isAllowed(entry, { id, path, git }, RULES)).toBe(stays);

@@ -6,7 +6,10 @@ import { managed, rawEntry } from "../../../support/ownership/managed-object.ts"
 
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
-/** The paths of one manager's additions that are certain without a dry-run create. */
+/**
+ * The paths that are known to be additions by this manager, without a dry-run create to rule out
+ * defaults.
+ */
 function certain(manager: string, lastApplied: string | undefined): readonly string[] {
   const annotations: JsonObject = lastApplied === undefined ? {} : { [LAST_APPLIED]: lastApplied };
   const live = managed(

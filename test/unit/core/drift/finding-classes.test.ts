@@ -9,6 +9,8 @@ import {
 } from "../../../support/drift/drift-finding.ts";
 import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
+// `driftLines` gives `class path desired → live by manager (attribution)`. `-` is an absent value,
+// and `!` marks an ownership transfer.
 describe("findDrift for each drift class", () => {
   const own = { "f:data": { "f:a": {} } };
   const desired = body({ a: "1" });
@@ -16,7 +18,7 @@ describe("findDrift for each drift class", () => {
 
   test.each<{ what: string; given: GivenDrift; out: readonly string[] }>([
     {
-      what: "nothing",
+      what: "an unchanged object has no drift",
       given: { live: live({ a: "1" }, ours), desired, applied: body({ a: "1" }) },
       out: [],
     },
@@ -125,7 +127,7 @@ describe("findDrift for each drift class", () => {
       out: [`changed /data/a "1" → "9" by ancient-changes/Update (unknown with peer)`],
     },
     {
-      what: "a removal without a dry run",
+      what: "a removal is found without a dry run",
       given: {
         live: live({ b: "1" }, rawEntry("lockstep/Apply", { "f:data": { "f:b": {} } })),
         desired: body({ a: "1", b: "1" }),
@@ -185,7 +187,7 @@ describe("findDrift for each drift class", () => {
       out: [`changed /data/b - → "2" by x/Update (recorded)`],
     },
     {
-      what: "scaled replicas that Git does not set",
+      what: "scaled replicas that Git does not set are not drift",
       given: {
         live: managed({ spec: { replicas: 3 } }, [
           ours,
@@ -197,7 +199,7 @@ describe("findDrift for each drift class", () => {
       out: [],
     },
     {
-      what: "differing values on an object without managedFields",
+      what: "a differing value on an object without managedFields is unattributed",
       given: { live: body({ a: "9" }), desired, applied: body({ a: "1" }) },
       out: [`changed /data/a "1" → "9" by nobody (unknown)`],
     },

@@ -9,6 +9,8 @@ import {
 } from "../../../support/drift/drift-finding.ts";
 import { foreignDeployment } from "../../../support/ownership/foreign-deployment.ts";
 
+// `driftLines` gives `class path desired → live by manager (attribution)`. `-` is an absent value,
+// and `!` marks an ownership transfer.
 describe("findDrift on a Deployment with foreign changes, recorded from kube-apiserver 1.34", () => {
   const web = {
     id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },

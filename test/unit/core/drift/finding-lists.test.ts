@@ -10,6 +10,8 @@ import {
 } from "../../../support/drift/drift-finding.ts";
 import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
+// `driftLines` gives `class path desired → live by manager (attribution)`. `-` is an absent value,
+// and `!` marks an ownership transfer.
 describe("findDrift in keyed lists", () => {
   const all = { ".": {}, "f:name": {}, "f:port": {}, "f:protocol": {}, "f:targetPort": {} };
   const service = { group: "", kind: "Service", namespace: "shop", name: "s" };

@@ -12,6 +12,6 @@ test.each([
   ["/metadata/labels/lockstep.dev~1stack", "a", false],
   ["/spec/template/metadata/annotations/lockstep.dev~1revision", "a", false],
   ["", undefined, false],
-])("%s with the value %j is written by Lockstep for itself: %s", (path, desired, isOwn) => {
+])("%s with the value %j is one of Lockstep's own annotations: %s", (path, desired, isOwn) => {
   expect(isOwnAnnotation({ path, desired, live: undefined })).toBe(isOwn);
 });

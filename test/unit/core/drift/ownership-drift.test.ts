@@ -7,6 +7,8 @@ import {
 } from "../../../support/drift/drift-finding.ts";
 import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
 
+// `driftLines` gives `class path desired → live by manager (attribution)`. `-` is an absent value,
+// and `!` marks an ownership transfer.
 describe("findDrift for ownership drift", () => {
   const own = { "f:data": { "f:a": {} } };
   const desired = body({ a: "1" });
@@ -14,7 +16,7 @@ describe("findDrift for ownership drift", () => {
 
   test.each<{ what: string; given: GivenDrift; out: readonly string[] }>([
     {
-      what: "another manager that applied the same value",
+      what: "another manager that applied the same value is a co-owner",
       given: { live: live({ a: "1" }, ours, rawEntry("peer/Apply", own)), desired },
       out: [`coowned /data/a "1" → "1" by peer/Apply (recorded) !`],
     },

@@ -27,6 +27,9 @@ const marked = rawEntry(
 );
 const before = live({ a: "1", b: "1", c: "1" }, ours, rawEntry("k9s", fields("c")));
 
+/**
+ * Formats each edit as `path = before [→ after] by manager/operation`. `?` is an unknown writer.
+ */
 function brief(edits: readonly WatchedEdit[]): readonly string[] {
   return edits.map(
     ({ path, before: value, after, writer }) =>
@@ -172,7 +175,7 @@ describe("attributing a removal", () => {
       drift: { class: "changed" },
       named: " (unknown)",
     },
-  ])("$what → $named", ({ seen = {}, value = held, drift = {}, named }) => {
+  ])("$what → $expected", ({ seen = {}, value = held, drift = {}, named }) => {
     const edits = [{ path: "/data/a", before: value, after: undefined, writer: k9s, ...seen }];
     const { manager, attribution } = attributeFromWatch(
       { ...REMOVED, ...drift },
@@ -200,7 +203,7 @@ describe("attributing a value that an apply set", () => {
       drift: { class: "coowned", attribution: "recorded" },
       named: "argocd (recorded)",
     },
-  ])("$what → $named", ({ seen = {}, drift = {}, named }) => {
+  ])("$what → $expected", ({ seen = {}, drift = {}, named }) => {
     const edits = [{ path: "/data/a", before: "1", after: "2", writer: helm, ...seen }];
     const { manager, attribution } = attributeFromWatch(
       { ...REMOVED, class: "changed", ...held, ...drift },

@@ -44,12 +44,12 @@ function deployment(podSpec: string): string {
 describe("assembleManifests, namespaces", () => {
   test.each([
     [
-      "the stack's where none is written",
+      "the namespace defaults to the stack's",
       object("ConfigMap", "name: a"),
       ['ConfigMap/shop/a {"name":"a","namespace":"shop"}'],
     ],
     [
-      "the written one",
+      "an explicit namespace is kept",
       object("ConfigMap", "name: a, namespace: b"),
       ['ConfigMap/b/a {"name":"a","namespace":"b"}'],
     ],
@@ -59,26 +59,26 @@ describe("assembleManifests, namespaces", () => {
       ['ConfigMap/shop/a {"name":"a","namespace":"shop"}'],
     ],
     [
-      "none for a cluster-scoped kind",
+      "a cluster-scoped kind gets no namespace",
       object("Namespace", "name: a"),
       ['Namespace/a {"name":"a"}'],
     ],
     [
-      "not for a null either",
+      "a null namespace is removed from a cluster-scoped kind",
       object("Namespace", "name: a, namespace: null"),
       ['Namespace/a {"name":"a"}'],
     ],
     [
-      "a superfluous one gives a warning",
+      "a namespace on a cluster-scoped kind gives a warning",
       object("Namespace", "name: a, namespace: b"),
       [
         'Namespace/a {"name":"a"}',
         'lint f0.yaml:1:1 Namespace/a is cluster-scoped; namespace "b" is ignored',
       ],
     ],
-    ["the scope from discovery", object("Served", "name: a"), ['Served/a {"name":"a"}']],
+    ["the scope comes from discovery", object("Served", "name: a"), ['Served/a {"name":"a"}']],
     [
-      "an unknown kind has one",
+      "an unknown kind counts as namespaced",
       object("Unknown", "name: a"),
       ['Unknown/shop/a {"name":"a","namespace":"shop"}'],
     ],
@@ -105,7 +105,7 @@ describe("assembleManifests, errors", () => {
       ["f1.yaml:1:1 A/shop/a is already defined at f0.yaml:1:1"],
     ],
     [
-      "in another version of its group too",
+      "two manifests for one object, at different API versions",
       [
         "{apiVersion: x/v1, kind: A, metadata: {name: a}}",
         "{apiVersion: x/v2, kind: A, metadata: {name: a}}",
@@ -113,22 +113,22 @@ describe("assembleManifests, errors", () => {
       ["f1.yaml:1:1 A.x/shop/a is already defined at f0.yaml:1:1"],
     ],
     [
-      "a label of an applyset",
+      "the reserved ApplySet label",
       [object("A", "name: a, labels: {applyset.kubernetes.io/part-of: x}")],
       ["f0.yaml:1:1 A/shop/a: label applyset.kubernetes.io/part-of is reserved for Lockstep"],
     ],
     [
-      "a label of a stack",
+      "the reserved stack label",
       [object("A", "name: a, labels: {lockstep.dev/stack: x}")],
       ["f0.yaml:1:1 A/shop/a: label lockstep.dev/stack is reserved for Lockstep"],
     ],
     [
-      "a revision",
+      "the reserved revision annotation",
       [object("A", "name: a, annotations: {lockstep.dev/revision: x}")],
       ["f0.yaml:1:1 A/shop/a: annotation lockstep.dev/revision is reserved for Lockstep"],
     ],
     [
-      "an object of the agent",
+      "the agent's state ConfigMap",
       [object("ConfigMap", "name: parent, namespace: agent")],
       ["f0.yaml:1:1 ConfigMap/agent/parent: this ConfigMap is reserved for Lockstep's own state"],
     ],

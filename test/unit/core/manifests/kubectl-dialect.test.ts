@@ -9,7 +9,7 @@ const OBJECT = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a" }, d
 const JSON_TEXT = JSON.stringify(OBJECT);
 const AB = { a: "b" };
 
-/** The `data` of each object and the warnings, or the errors. */
+/** Parses a file, and returns each object's `data` followed by the warnings, or else the errors. */
 function read(content: string | Buffer): readonly unknown[] {
   const text = decodeManifest("f", Buffer.from(content));
   const parsed = text.ok ? parseFile({ path: "f", text: text.value }) : text;

@@ -27,7 +27,7 @@ test.each([
   ["# nothing yet", undefined],
   ["kustomize: {images: []}", undefined],
   ["targetRevision: main", undefined],
-])("the override file %j must move into %s", (text, destination) => {
+])("the override file %j is rejected with advice to use: %s", (text, destination) => {
   expect(checkOverrideFile(".argocd-source.yaml", text).map(({ expected }) => expected)).toEqual(
     [destination]
       .filter((each) => each !== undefined)

@@ -70,17 +70,17 @@ describe("parseFile, errors", () => {
       ["f.yaml:5:3 metadata.namespace is not a string: put it in quotes"],
     ],
     [
-      "a wrong namespace",
+      "an invalid namespace",
       `${CONFIG_MAP}  namespace: a/b\n`,
       ['f.yaml:5:3 metadata.namespace is invalid: "a/b" contains "/"'],
     ],
     [
-      "a wrong apiVersion",
+      "an invalid apiVersion",
       "apiVersion: a/b/c\nkind: A\nmetadata: {name: a}\n",
       ['f.yaml:1:1 apiVersion is invalid: "a/b/c"'],
     ],
     [
-      "a wrong kind",
+      "an invalid kind",
       "apiVersion: v1\nkind: A/B\nmetadata: {name: a}\n",
       ['f.yaml:2:1 kind is invalid: "A/B" contains "/"'],
     ],
@@ -154,7 +154,7 @@ describe("parseFile, errors", () => {
 describe("parseFile, misspelt keys", () => {
   test.each([
     [
-      "all in the wrong case",
+      "all keys in the wrong case",
       "apiversion: v1\nKind: ConfigMap\nMetadata: {name: a}\n",
       [
         'f.yaml:1:1: unknown key "apiversion" in a Kubernetes object; did you mean "apiVersion"?',
@@ -163,7 +163,7 @@ describe("parseFile, misspelt keys", () => {
       ],
     ],
     [
-      "one in the wrong case, and what is missing below it",
+      "one key in the wrong case, with a missing field below it",
       "apiVersion: v1\nkind: A\nMetadata:\n  nam: a\n",
       [
         'f.yaml:3:1: unknown key "Metadata" in a Kubernetes object; did you mean "metadata"?',
@@ -171,7 +171,7 @@ describe("parseFile, misspelt keys", () => {
       ],
     ],
     [
-      "slips",
+      "typos",
       "api_version: v1\nknd: A\nmetdata: {name: a}\n",
       [
         'f.yaml:1:1: unknown key "api_version" in a Kubernetes object; did you mean "apiVersion"?',

@@ -4,7 +4,10 @@ import { objectKey } from "../../../../src/core/model/object/object-id.ts";
 
 const CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n";
 
-/** The objects with their locations and then the warnings, or the errors. */
+/**
+ * Parses a file, and returns the objects with their locations followed by the warnings, or else the
+ * errors.
+ */
 function brief(text: string): readonly string[] {
   const parsed = parseFile({ path: "f.yaml", text });
   if (!parsed.ok) return parsed.problems.map(({ where, what }) => `${where} ${what}`);
@@ -25,9 +28,17 @@ function bodyOf(text: string): string {
 describe("parseFile, objects", () => {
   test.each([
     ["one object", CONFIG_MAP, ["ConfigMap/a at 1:1"]],
-    ["its written namespace", `${CONFIG_MAP}  namespace: b\n`, ["ConfigMap/b/a at 1:1"]],
-    ["a null namespace is none", `${CONFIG_MAP}  namespace: null\n`, ["ConfigMap/a at 1:1"]],
-    ["an empty namespace is none", `${CONFIG_MAP}  namespace: ""\n`, ["ConfigMap/a at 1:1"]],
+    ["an explicit namespace", `${CONFIG_MAP}  namespace: b\n`, ["ConfigMap/b/a at 1:1"]],
+    [
+      "a null namespace counts as unset",
+      `${CONFIG_MAP}  namespace: null\n`,
+      ["ConfigMap/a at 1:1"],
+    ],
+    [
+      "an empty namespace counts as unset",
+      `${CONFIG_MAP}  namespace: ""\n`,
+      ["ConfigMap/a at 1:1"],
+    ],
     [
       "two documents",
       `# c\n---\n${CONFIG_MAP}---\n\n${CONFIG_MAP}`,
@@ -101,8 +112,8 @@ describe("parseFile skips and reports files without Kubernetes objects", () => {
   test.each([
     ["an empty file", ""],
     ["only comments", "# apiVersion: v1\n"],
-    ["values", "replicas: 3\nimage: {tag: 1.2.3}\n"],
-    ["hello", "hello: world\n"],
+    ["Helm values", "replicas: 3\nimage: {tag: 1.2.3}\n"],
+    ["an arbitrary map", "hello: world\n"],
     ["a list", "- kind of things\n- metadata\n"],
     ["a kustomization without apiVersion", "resources: [a.yaml]\n"],
     ["foreign tags", "a: !Ref metadata\n"],
@@ -116,8 +127,12 @@ describe("parseFile skips and reports files without Kubernetes objects", () => {
   });
 
   test.each([
-    ["an open list", "a: [\n", "f.yaml:2:1 not valid YAML: wrong indentation"],
-    ["an open quote", "a: 'some kind of\n", "f.yaml:2:1 not valid YAML: a missing quote, bracket"],
+    ["an unclosed list", "a: [\n", "f.yaml:2:1 not valid YAML: wrong indentation"],
+    [
+      "an unclosed quote",
+      "a: 'some kind of\n",
+      "f.yaml:2:1 not valid YAML: a missing quote, bracket",
+    ],
     [
       "a template",
       "{{- if .Values.x }}\na: {{ b }}\n{{- end }}\n",

@@ -7,8 +7,8 @@ function brief(text: string): string {
 }
 
 /**
- * How kubectl 1.32 reads each scalar (`kubectl annotate --local -o json`). Those that we reject are
- * further down.
+ * How kubectl 1.32 reads each scalar (`kubectl annotate --local -o json`). Each row is `type
+ * value`, then its spellings.
  */
 const KUBECTL: readonly (readonly [means: string, ...texts: readonly string[]])[] = [
   ["null", "", "~", "null", "Null", "NULL"],
@@ -73,7 +73,7 @@ const KUBECTL: readonly (readonly [means: string, ...texts: readonly string[]])[
 
 describe("parseScalar reads as kubectl does", () => {
   const rows = KUBECTL.flatMap(([means, ...texts]) => texts.map((text) => ({ text, means })));
-  test.each(rows)("$text → $means", ({ text, means }) => {
+  test.each(rows)("$text → $expected", ({ text, means }) => {
     expect(brief(text)).toBe(means);
   });
 });

@@ -80,7 +80,7 @@ describe("no message about a file contains a Secret's value", () => {
     }
   });
 
-  test("also not for a JSON file", () => {
+  test("in a JSON file", () => {
     const text = `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"a"},"data":{"k":"\\q${MARKER}","k":${MARKER}}}`;
     expect(messagesOf(text)).not.toContain("MARKER");
   });

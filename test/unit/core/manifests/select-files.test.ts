@@ -23,6 +23,10 @@ function treeOf(lines: readonly string[]): {
   };
 }
 
+/**
+ * Formats the selection, joined by `|`: `path`, `link = target`, `build <folder>`, `chart <folder>`
+ * or `unread <path>: <reason>`. Errors replace it.
+ */
 function brief(
   lines: readonly string[],
   options: { readonly path?: string; readonly reportsPath?: string } = {},
@@ -54,29 +58,29 @@ const INERT = "the kustomization in a parent folder does not refer to this one";
 describe("selectFiles, plain files", () => {
   test.each([
     {
-      title: "by their names",
+      title: "selects files by extension",
       lines: ["b.yaml", "a.yml", "c.json", "d.txt", "README.md", "yaml"],
       want: "a.yml | b.yaml | c.json",
     },
     {
-      title: "under the path only",
+      title: "selects only files under the path",
       lines: ["a/x.yaml", "ab/x.yaml", "x.yaml"],
       options: { path: "a" },
       want: "a/x.yaml",
     },
     {
-      title: "however the path is written",
+      title: "normalizes the path",
       lines: ["a/b/x.yaml", "x.yaml"],
       options: { path: "./a//b/" },
       want: "a/b/x.yaml",
     },
     {
-      title: "without reports",
+      title: "skips the report folder",
       lines: ["drift-reports/c/s.json", "drift-reports2/x.json"],
       want: "drift-reports2/x.json",
     },
     {
-      title: "without reports in a folder",
+      title: "skips a nested report folder",
       lines: ["a/r/s.json", "a/x.json"],
       options: { reportsPath: "a/r" },
       want: "a/x.json",
@@ -87,12 +91,12 @@ describe("selectFiles, plain files", () => {
       want: "x.yaml | unread sub: Git submodules are not supported",
     },
     {
-      title: "one outside the path is not",
+      title: "a submodule outside the path is not reported",
       lines: ["sub @", "a/x.yaml"],
       options: { path: "a" },
       want: "a/x.yaml",
     },
-    { title: "none", lines: ["README.md"], want: "" },
+    { title: "selects nothing if there is no manifest", lines: ["README.md"], want: "" },
   ])("$title", ({ lines, options, want }) => {
     expect(brief(lines, options)).toBe(want);
   });
@@ -153,13 +157,17 @@ describe("selectFiles, symlinks", () => {
       ["a/b.yaml -> ../../c"],
       "a/b.yaml: the symlink leaves the repository",
     ],
-    ["out of it, whatever its name", ["link -> /etc"], "link: the symlink leaves the repository"],
     [
-      "out of it on a second hop",
+      "out of the repository, with any file name",
+      ["link -> /etc"],
+      "link: the symlink leaves the repository",
+    ],
+    [
+      "out of the repository on a second hop",
       ["a.yaml -> b", "b -> ../x"],
       "a.yaml: the symlink leaves the repository | b: the symlink leaves the repository",
     ],
-    ["to nothing", ["a.yaml -> b"], "a.yaml: the symlink is broken"],
+    ["to a missing file", ["a.yaml -> b"], "a.yaml: the symlink is broken"],
     ["to itself", ["a.yaml -> a.yaml"], "a.yaml: the symlink is broken"],
     ["to a folder of the stack reads its files once", ["link -> dir", "dir/x.yaml"], "dir/x.yaml"],
     [
@@ -180,18 +188,18 @@ describe("selectFiles, kustomizations", () => {
       "z.yaml | build a",
     ],
     [
-      "all three names",
+      "all three file names are recognized",
       ["a/kustomization.yaml: {}", "b/kustomization.yml: {}", "c/Kustomization: {}"],
       "build a | build b | build c",
     ],
-    ["in the root", ["kustomization.yaml: {}", "a/x.yaml"], "build ."],
+    ["a kustomization in the root is built", ["kustomization.yaml: {}", "a/x.yaml"], "build ."],
     [
       "a base is not built on its own",
       ["base/kustomization.yaml: {}", "prod/kustomization.yaml: {resources: [../base]}"],
       "build prod",
     ],
     [
-      "by way of another base",
+      "an indirect base is not built on its own",
       [
         "a/kustomization.yaml: {}",
         "b/kustomization.yaml: {bases: [../a/]}",
@@ -200,17 +208,17 @@ describe("selectFiles, kustomizations", () => {
       "build c",
     ],
     [
-      "a folder below that is used",
+      "a referenced subfolder is not built on its own",
       ["kustomization.yaml: {resources: [a]}", "a/kustomization.yaml: {}"],
       "build .",
     ],
     [
-      "a folder below that is not used",
+      "an unreferenced subfolder is reported",
       ["kustomization.yaml: {resources: [x.yaml]}", "a/kustomization.yaml: {}"],
       `build . | unread a: ${INERT}`,
     ],
     [
-      "what an unused one refers to stays a root",
+      "a base of an unused kustomization is still built",
       [
         "a/kustomization.yaml: {}",
         "a/off/kustomization.yaml: {resources: [../../b]}",
@@ -219,7 +227,7 @@ describe("selectFiles, kustomizations", () => {
       `build a | build b | unread a/off: ${INERT}`,
     ],
     [
-      "overlays below their base",
+      "overlays below their base are built",
       [
         "kustomization.yaml: {}",
         "o/p/kustomization.yaml: {resources: [../..]}",
@@ -232,18 +240,22 @@ describe("selectFiles, kustomizations", () => {
       ["a/kustomization.yaml: {resources: [../b]}", "b/kustomization.yaml: {resources: [../a]}"],
       "build a | build b",
     ],
-    ["itself", ["a/kustomization.yaml: {resources: [.]}"], "build a"],
+    [
+      "a kustomization that refers to itself is built",
+      ["a/kustomization.yaml: {resources: [.]}"],
+      "build a",
+    ],
     [
       "invalid YAML is built, so that kustomize reports it",
       ["a/kustomization.yaml: {{ x"],
       "build a",
     ],
     [
-      "out of the repository and far away",
+      "external, remote and invalid references are left to kustomize",
       ["a/kustomization.yaml: {resources: [../../x, 'https://example.com//x', 7]}"],
       "build a",
     ],
-    ["outside the path", ["kustomization.yaml: {}", "a/x.yaml"], "build ."],
+    ["files in its subfolders are not read", ["kustomization.yaml: {}", "a/x.yaml"], "build ."],
   ])("%s", (_, lines, want) => {
     expect(brief(lines)).toBe(want);
   });

@@ -4,7 +4,10 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 
 const SECRET = { apiVersion: "v1", kind: "Secret" };
 
-/** The body without the fields that all rows share, followed by the warnings and errors. */
+/**
+ * Strips a Secret with this body. Returns the result without apiVersion and kind, then the warnings
+ * and errors, joined by `|`.
+ */
 function brief(body: JsonObject): string {
   const { body: bare, warnings: lints, problems } = stripManifest({ ...SECRET, ...body });
   const { apiVersion: _, kind: __, ...rest } = bare;
@@ -15,7 +18,11 @@ function brief(body: JsonObject): string {
 describe("stripManifest", () => {
   test.each<[string, JsonObject, string]>([
     ["nothing to strip", { metadata: { name: "a" } }, '{"metadata":{"name":"a"}}'],
-    ["status", { status: { a: 1 } }, "{} | status: status is set by the server and is ignored"],
+    [
+      "status is stripped",
+      { status: { a: 1 } },
+      "{} | status: status is set by the server and is ignored",
+    ],
     [
       "empty values that generators write, without a warning",
       {
@@ -25,7 +32,7 @@ describe("stripManifest", () => {
       '{"metadata":{"name":"a"}}',
     ],
     [
-      "all of the server's metadata",
+      "all server-set metadata is stripped",
       {
         metadata: {
           name: "a",
@@ -49,7 +56,7 @@ describe("stripManifest", () => {
         .join(" | ")}`,
     ],
     [
-      "not the same names elsewhere",
+      "fields of the same names elsewhere are kept",
       { spec: { status: 1, uid: "u" } },
       '{"spec":{"status":1,"uid":"u"}}',
     ],
@@ -117,7 +124,7 @@ describe("stripManifest", () => {
       '{"metadata":{"annotations":{}}}',
     ],
     [
-      "stringData goes into data",
+      "stringData is encoded into data",
       { stringData: { a: "hi", b: "" } },
       '{"data":{"a":"aGk=","b":""}}',
     ],

@@ -1,6 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { ReportHistory } from "../../../support/documents/report-history.ts";
 
+// `passAt(minute, drifts)` runs a pass; each drift is `name=value [action]`. It returns `keep`, `wait
+// until <minute>`, or `commit <found|none>: <entries>`, where `none` closes the report.
 describe("when a report is committed", () => {
   test("no report is written if there was never any drift", () => {
     const reportBranch = new ReportHistory();

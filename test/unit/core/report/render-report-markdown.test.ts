@@ -124,13 +124,16 @@ test.each([
   { states: ["reverted"], held: 0, verdict: "The cluster matches Git again." },
   { states: ["reverted", "gone"], held: 0, verdict: "The cluster matches Git again." },
   { states: ["reverted"], held: 1, verdict: "No drift remains, but some objects are held." },
-] as const)("$states, $held held: $verdict", ({ states, held, verdict }) => {
-  const report = driftReport({
-    entries: states.map((state) => reportEntry("ConfigMap/shop/a", { state })),
-    held: Array.from({ length: held }, () => ({ id: "A/b", tier: 0, blockers: [] })),
-  });
-  expect(renderReportMarkdown(report, "").split("\n")[2]).toMatch(new RegExp(`^${verdict} `));
-});
+] as const)(
+  "with drift $states and $held held, the summary is: $verdict",
+  ({ states, held, verdict }) => {
+    const report = driftReport({
+      entries: states.map((state) => reportEntry("ConfigMap/shop/a", { state })),
+      held: Array.from({ length: held }, () => ({ id: "A/b", tier: 0, blockers: [] })),
+    });
+    expect(renderReportMarkdown(report, "").split("\n")[2]).toMatch(new RegExp(`^${verdict} `));
+  },
+);
 
 test("lists the newest drift first, using the time it was seen if none was recorded", () => {
   const gone = {
@@ -251,7 +254,7 @@ test("a table is truncated before forges stop rendering it", () => {
   expect(text).toContain("\nThe JSON file has 50 more rows.\n");
 });
 
-/** The text without its code spans, each of which is one backtick, text without backticks, one backtick. */
+/** Removes the code spans from Markdown text. */
 function outsideOfCode(text: string): string {
   return text.replaceAll(/`[^`\n]*`/g, "");
 }

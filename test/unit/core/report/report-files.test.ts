@@ -7,7 +7,7 @@ import { graphOf } from "../../../support/documents/report-builder.ts";
 import { driftAt, EVERY_MS } from "../../../support/documents/report-history.ts";
 import { blockerStatus, objectStatus } from "../../../support/documents/status-builder.ts";
 
-describe("the files", () => {
+describe("the report files", () => {
   const input = {
     location: { path: "drift-reports", cluster: "demo", stack: "shop" },
     drifts: [driftAt("a=1", 0)],
@@ -128,7 +128,7 @@ describe("the files", () => {
   const deep: unknown = JSON.parse(`${"[".repeat(20_000)}${"]".repeat(20_000)}`);
 
   test.each([
-    ["something else", { a: 1 }],
+    ["of another shape", { a: 1 }],
     ["text", "drift"],
     ["deeply nested JSON", deep],
     ["a deeply nested report", { ...commitOf(undefined)?.report, fights: deep }],

@@ -16,7 +16,10 @@ function after(queue: ReportQueue, ...looks: readonly (readonly string[])[]): Re
   );
 }
 
-/** `present: a; passed: b, c` */
+/**
+ * Formats the ConfigMap names in the queue as `present: a; passed: b, c`, for current and ended
+ * drift.
+ */
 function brief({ present, passed }: ReportQueue): string {
   const [now, then] = [present ?? [], passed].map((drifts) =>
     drifts.map(({ id }) => id.split("/")[2]).join(", "),

@@ -16,12 +16,12 @@ test.each([
   ["nothing", list(card("a", "1"), card("b", "2")), ["(kept list)", "end"]],
   ["one text", list(card("a", "1"), card("b", "3")), ["(kept a)", "3", "end"]],
   [
-    "one more",
+    "the list (an added item)",
     list(card("a", "1"), card("b", "2"), card("c", "3")),
     ["(kept a)(kept b)", "3", "end"],
   ],
   ["the order", list(card("b", "2"), card("a", "1")), ["(kept b)(kept a)", "end"]],
-  ["one less", list(card("b", "2")), ["(kept b)", "end"]],
+  ["the list (a removed item)", list(card("b", "2")), ["(kept b)", "end"]],
 ])("when %s changed, unchanged elements are sent as references", (_, next, lines) => {
   expect(pageLines(shrinkFrame(list(card("a", "1"), card("b", "2")), next))).toEqual(lines);
 });

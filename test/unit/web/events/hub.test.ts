@@ -2,7 +2,7 @@ import { Writable } from "node:stream";
 import { expect, test } from "vitest";
 import { type FrameEvents, openEventReader } from "../../../../src/web/events/hub.ts";
 
-/** A client whose stream drains only when the test calls `take`. */
+/** A client whose stream drains only when the test calls `drain`. */
 function slowReader(knownId = ""): {
   readonly reader: ReturnType<typeof openEventReader>;
   readonly taken: readonly string[];

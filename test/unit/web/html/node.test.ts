@@ -7,14 +7,14 @@ import { NOW_MS } from "../../../support/documents/status-builder.ts";
 
 test.each([
   ["a text", element("p", {}, "a", "b"), "<p>ab</p>"],
-  ["nothing", element("p", {}, undefined, "", []), "<p></p>"],
+  ["empty children", element("p", {}, undefined, "", []), "<p></p>"],
   ["a list", element("p", {}, ["a", [element("b", {}, "c")]]), "<p>a<b>c</b></p>"],
   [
     "an element without content",
     element("input", { type: "search", checked: "" }),
     '<input type="search" checked>',
   ],
-  ["an attribute that is not there", element("p", { id: undefined }), "<p></p>"],
+  ["an undefined attribute", element("p", { id: undefined }), "<p></p>"],
   [
     "markup",
     element("p", { title: `"'<&>` }, "<b>&"),
@@ -36,7 +36,7 @@ test.each([
     '<p><time datetime="2026-03-01T11:58:00.000Z" title="2026-03-01 11:58:00 UTC" data-age>2m</time></p>',
   ],
   ["an invalid time", element("p", {}, timeElement("soon")), "<p>soon</p>"],
-])("%s as HTML", (_, node, html) => {
+])("renders %s as HTML", (_, node, html) => {
   expect(renderHtml(node, NOW_MS)).toBe(html);
 });
 

@@ -14,7 +14,7 @@ import { pageLines, withClass } from "../../../support/web/page-text.ts";
 const WEB = "Deployment.apps/shop/web";
 const DB = "StatefulSet.apps/shop/db";
 
-/** The card's group, and its text while collapsed. */
+/** Renders a card, and returns its group followed by the text that shows while it is collapsed. */
 function brief(written: Partial<ObjectStatus>): readonly (string | undefined)[] {
   const object = objectStatus(WEB, written);
   const status = stackStatus({ objects: [object, objectStatus(DB)] });
@@ -136,11 +136,11 @@ test.each<[Partial<ObjectStatus>, readonly string[]]>([
       "and 2 more blockers",
     ],
   ],
-])("%j", (written, lines) => {
+])("renders the card of an object with %j", (written, lines) => {
   expect(brief(written)).toEqual(lines);
 });
 
-test("an open card names the whole id, the commit, and the edges on both sides", () => {
+test("an expanded card shows the full id, the commit, and the dependencies in both directions", () => {
   const objects = [objectStatus(DB), objectStatus(WEB, { appliedRevision: "" })];
   const edges = [
     pageEdge(WEB, DB, "ready", "annotation:lockstep.dev/after"),

@@ -15,7 +15,7 @@ import { driftPage, fightPage, heldPage } from "../../../support/web/page-docume
 import { pageLines, withClass } from "../../../support/web/page-text.ts";
 import { stalledPage } from "../../../support/web/stalled-page.ts";
 
-/** The text of the elements with the class. */
+/** Renders the page, and returns the text of the elements with this CSS class. */
 function lines(document: PageDocument, part: string): readonly string[] {
   return withClass(renderPage(document), part).flatMap(pageLines);
 }
@@ -35,7 +35,7 @@ test.each([
   expect(lines(document, "unseen")[0]).toBe(text);
 });
 
-describe("the head of a stack", () => {
+describe("the header of a stack", () => {
   test("shows the commit, the source and the time of the last pass", () => {
     expect(lines(shop({}), "stack-head")).toEqual([
       "shop",
@@ -69,7 +69,7 @@ describe("the head of a stack", () => {
   });
 });
 
-test("every stack without objects says what to do", () => {
+test("every stack without objects explains what to do", () => {
   expect(lines(newStacksPage(), "empty")).toEqual([
     "Loading",
     "Lockstep is fetching branch main of https://git.example/team/stack and listing the objects in the cluster. They appear here when both are done.",
@@ -107,13 +107,13 @@ describe("tiers", () => {
 
   test.each([
     [
-      "a small stack shows what is ready",
+      "a small stack shows its ready objects",
       heldPage(),
       true,
       ["Stalled 0", "Held 4", "In progress 1", "Ready 3"],
     ],
     [
-      "a large one hides it at first",
+      "a large stack hides its ready objects by default",
       largePage(),
       false,
       ["Stalled 1", "Held 10", "In progress 11", "Ready 478"],

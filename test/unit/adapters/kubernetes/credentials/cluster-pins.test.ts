@@ -26,7 +26,7 @@ async function startOnDev(): Promise<ClusterPins> {
   return pins;
 }
 
-test("a new current context is not followed, and a new token is", async () => {
+test("a changed current context is ignored, but a new token is used", async () => {
   const pins = await startOnDev();
   await writeFile(file, kubeconfig({ current: "prod", user: "token: new" }));
   expect(await pins.load(SOURCE)).toMatchObject({
@@ -45,7 +45,7 @@ test("a changed server is rejected until the kubeconfig is restored", async () =
   expect(await pins.load(SOURCE)).toMatchObject({ server: DEV });
 });
 
-test("a context named in the configuration is followed", async () => {
+test("a context named in the configuration is used", async () => {
   const pins = await startOnDev();
   expect(await pins.load({ ...SOURCE, context: "prod" })).toMatchObject({ server: PROD });
 });

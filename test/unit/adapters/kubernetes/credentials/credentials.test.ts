@@ -32,7 +32,7 @@ describe("loadCredentials", () => {
         "impersonate-group": ["a", "b"],
       },
     },
-  ])("$user", async ({ user, headers }) => {
+  ])("builds the request headers for the user $user", async ({ user, headers }) => {
     const folder = await temporaryFolder();
     await writeFile(join(folder, "token"), "from-file\n");
     const credentials = await loadFrom(
@@ -190,7 +190,7 @@ test.each([
   [{ https_proxy: "proxy:3128" }, "proxy:3128"],
   [{ HTTPS_PROXY: "proxy:3128", NO_PROXY: "192.0.2.0/24" }, undefined],
   [{ HTTP_PROXY: "proxy:3128" }, undefined],
-])("with %j, an HTTPS cluster's proxy is %s", async (env, proxyUrl) => {
+])("with the environment %j, the proxy for an HTTPS cluster is %s", async (env, proxyUrl) => {
   const path = join(await temporaryFolder(), "kubeconfig");
   await writeFile(
     path,
@@ -249,7 +249,7 @@ describe("an exec plugin beside the kubeconfig", () => {
     ["echo secret", /did not print an ExecCredential as JSON$/],
     ["echo {}", /neither a token nor a certificate/],
     [`exec node -p '"y".repeat(2e6)'`, /printed more than 1 MiB/],
-  ])("`%s` is reported", async (script, message) => {
+  ])("reports a failure when it runs `%s`", async (script, message) => {
     await expect((await withPlugin(script)).cache.get()).rejects.toThrow(message);
   });
 

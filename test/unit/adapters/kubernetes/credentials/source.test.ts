@@ -12,6 +12,7 @@ const LOCATIONS: KubeconfigLocations = {
   embedded: undefined,
 };
 
+/** Formats the chosen credentials as `in-cluster` or `<files> [@ <context>]`. */
 function brief(cluster: Partial<ClusterConfig>, places: Partial<KubeconfigLocations>): string {
   const chosen = chooseCredentials(
     {
@@ -34,7 +35,7 @@ test.each<{
   places?: Partial<KubeconfigLocations>;
   chosen: string;
 }>([
-  { title: "nothing named", cluster: {}, chosen: "/home/ada/.kube/config" },
+  { title: "no setting", cluster: {}, chosen: "/home/ada/.kube/config" },
   {
     title: "$KUBECONFIG",
     cluster: {},
@@ -48,18 +49,18 @@ test.each<{
     chosen: "/home/ada/.kube/config",
   },
   {
-    title: "a file beside the config, before $KUBECONFIG",
+    title: "cluster.kubeconfig overrides $KUBECONFIG",
     cluster: { kubeconfig: "./kubeconfig", context: "staging" },
     places: { environment: "/a" },
     chosen: "/etc/lockstep/kubeconfig @ staging",
   },
-  { title: "in the cluster", cluster: { connect: "in-cluster" }, chosen: "in-cluster" },
+  { title: "connect: in-cluster", cluster: { connect: "in-cluster" }, chosen: "in-cluster" },
   {
-    title: "the embedded cluster's own file, whatever $KUBECONFIG says",
+    title: "connect: embedded ignores $KUBECONFIG",
     cluster: { connect: "embedded" },
     places: { embedded: "/home/ada/.lockstep/kubeconfig", environment: "/a" },
     chosen: "/home/ada/.lockstep/kubeconfig",
   },
-])("$title → $chosen", ({ cluster, places = {}, chosen }) => {
+])("$title → $expected", ({ cluster, places = {}, chosen }) => {
   expect(brief(cluster, places)).toBe(chosen);
 });

@@ -80,7 +80,7 @@ test("a stale group without resources is reported as unavailable", async () => {
   expect(await discovery.find({ group: "silent.example", kind: "Boat" })).toBeUndefined();
 });
 
-test("a kind that lacks list or patch cannot be a member of a stack", async () => {
+test("a kind without the verbs list and patch cannot be managed", async () => {
   const verbs = { tokens: ["create"], metrics: ["get", "list"], maps: ["list", "patch"] };
   const resources = Object.entries(verbs).map(([name, each]) => ({
     resource: name,

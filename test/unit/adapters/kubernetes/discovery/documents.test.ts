@@ -70,6 +70,7 @@ test("puts the preferred version of a group first", () => {
   ]);
 });
 
+/** Formats a kind as `apiVersion kind plural scope [status]`. */
 function brief(kind: DiscoveredKind): string {
   return [
     kind.group === "" ? kind.version : `${kind.group}/${kind.version}`,

@@ -189,10 +189,13 @@ describe("translateApiError", () => {
       means: "too-large",
       says: 'ConfigMap "big" is invalid: []: Too long: may not be more than 1048576 bytes',
     },
-  ])("$error → $means", ({ error: recorded, means, says }) => {
-    const error = translate(readApiError(recorded), { isSecret: false });
-    expect(`${error.code}: ${error.message}`).toBe(`${means}: X/ns/a: ${says}`);
-  });
+  ])(
+    "the recorded response $fixture has the code $expectedCode",
+    ({ error: recorded, means, says }) => {
+      const error = translate(readApiError(recorded), { isSecret: false });
+      expect(`${error.code}: ${error.message}`).toBe(`${means}: X/ns/a: ${says}`);
+    },
+  );
 
   test("a PodSecurity violation is invalid, not forbidden", () => {
     const error = translate(readApiError("pod-security"), { isSecret: false });
@@ -212,7 +215,7 @@ describe("translateApiError", () => {
       })),
     ),
   )(
-    "$error with status $status is invalid, and keeps its message",
+    "$fixture with status $status is invalid, and keeps its message",
     ({ error: recorded, status }) => {
       const denied = { ...readApiError(recorded), status, retryAfter: "1" };
       const error = translate(denied, { isSecret: false });

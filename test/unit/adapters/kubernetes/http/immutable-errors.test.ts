@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { readApiError, translate } from "../../../../support/network/api-error-fixtures.ts";
 
 test.each([
-  // A field that cannot change.
+  // An immutable field.
   {
     error: "immutable-deployment-selector",
     says: 'spec.selector: Invalid value: {"matchLabels":{"app":"other"}}: field is immutable',
@@ -69,7 +69,7 @@ test.each([
     error: "immutable-job-several",
     says: 'spec.podReplacementPolicy: Unsupported value: "TerminatingOrFailed": supported values: "Failed"; spec.podFailurePolicy: Invalid value: {"Rules":[]}: field is immutable',
   },
-])("$error is classified as immutable", ({ error: recorded, says }) => {
+])("the recorded response $fixture is classified as immutable", ({ error: recorded, says }) => {
   const error = translate(readApiError(recorded), { isSecret: false });
   expect(`${error.code}: ${error.message}`).toBe(`immutable: X/ns/a: ${says}`);
 });

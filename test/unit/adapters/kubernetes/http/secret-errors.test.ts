@@ -12,7 +12,7 @@ test.each([
   { error: "secret-invalid-key", means: "invalid", at: " at data[pass word]" },
   { error: "secret-tls-missing-key", means: "invalid", at: " at data[tls.crt], data[tls.key]" },
   { error: "immutable-secret-type", means: "immutable", at: " at type" },
-])("keeps only the path and code for a Secret: $error", ({ error: recorded, means, at }) => {
+])("keeps only the path and code for a Secret: $fixture", ({ error: recorded, means, at }) => {
   const error = translate(readApiError(recorded), { isSecret: true });
   expect(error.message).toBe(
     `X/ns/a: rejected by the server${at} (${means}; message redacted because it may contain Secret values)`,

@@ -22,7 +22,7 @@ function makeKinds(length: number) {
   }));
 }
 
-/** Searches a server that has one kind per response: `K0`, `K1`. */
+/** Searches a server on which listing the kinds `K0`, `K1`, … returns these responses. */
 async function kindsOf(answers: readonly JsonResponse[]): Promise<KindSearchResult> {
   const api = await startScriptedApi((request, response) => {
     const index = Number(/k(\d+)\?/.exec(request.url ?? "")?.[1]);
@@ -36,7 +36,7 @@ async function kindsOf(answers: readonly JsonResponse[]): Promise<KindSearchResu
   });
 }
 
-test("404 and 405 mean that a kind has no objects, and 403 that it is unknown", async () => {
+test("404 and 405 mean that a kind has no objects, and 403 that it is forbidden", async () => {
   const answers = [SOME, NONE, ...[403, 404, 405].map((status) => ({ status, body: {} })), SOME];
   expect(await kindsOf(answers)).toEqual({
     kinds: ["K0", "K5"],

@@ -37,6 +37,6 @@ test.each([
     at: { namespace: "..", name: "../../secrets/key?x" },
     path: "/api/v1/namespaces/%2E%2E/configmaps/..%2F..%2Fsecrets%2Fkey%3Fx",
   },
-])("$path", ({ kind, at, path }) => {
+])("builds the path $path", ({ kind, at, path }) => {
   expect(resourcePath(kind, at)).toBe(path);
 });

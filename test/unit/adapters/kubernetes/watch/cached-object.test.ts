@@ -57,7 +57,7 @@ test("sharing never changes a value", () => {
   );
 });
 
-test("equal parts are held once", () => {
+test("equal subtrees share one object", () => {
   const first = { name: "a", spec: { ports: [{ port: 80 }] } };
   expect(shareEqualParts({ ...structuredClone(first), name: "b" }, first)["spec"]).toBe(first.spec);
 });

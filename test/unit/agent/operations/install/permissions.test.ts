@@ -20,7 +20,10 @@ const RESOURCES = new Map(
   ]),
 );
 
-/** As `verb namespace/resource/name`, with `?` after an optional one. */
+/**
+ * The agent's permissions, each as `verb namespace/resource/name`. An empty part means all, and a
+ * trailing `?` marks an optional permission.
+ */
 function granted({ settings = {}, inGit = [], targets = [], leaving = [], ...more }) {
   const stacks = [{ name: "shop", namespace: "shop", source: { url: "." }, ...settings }];
   const text = JSON.stringify({
@@ -125,7 +128,7 @@ test.each([
     "get bank/deployments/api",
     "get bank/deployments/other",
   ],
-])("%j may %s, but not %s", (stack, allowed, denied) => {
+])("the stack %j is granted `%s`, but not `%s`", (stack, allowed, denied) => {
   expect(granted(stack)).toContain(allowed);
   expect(granted(stack)).not.toContain(denied);
   expect(granted(stack)).not.toContain(`${denied}?`);

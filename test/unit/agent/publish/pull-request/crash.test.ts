@@ -17,7 +17,7 @@ import {
 } from "../../../../support/agent/proposal-fixture.ts";
 import { proposed } from "../../../../support/documents/proposal-builder.ts";
 
-/** Simulates a crash: after `after` more requests, none reaches the forge. */
+/** Simulates a crash: the forge receives `requestCount` more requests, and no others. */
 function killAfter(fake: FakeStack, after: number): void {
   let left = after;
   fake.forge.onRequest = () => {
@@ -45,7 +45,7 @@ test.each(AFTER)(
       await snapshot(fake, ...drifts);
       fake = await restartAgent(fake);
       await snapshot(fake, ...drifts);
-      // A close after a restart counts as our own, so the next pull request is delayed.
+      // Closing after a restart counts towards the rate limit, so the next pull request is delayed.
       await fake.clock.pass(20 * EVERY_MS);
       await snapshot(fake, ...drifts);
       const open = fake.forge.pulls.filter(({ state }) => state === "open");
@@ -55,7 +55,7 @@ test.each(AFTER)(
   },
 );
 
-/** The forge creates the next pull request, but the response is lost. */
+/** Makes the forge create the next pull request, but lose the response. */
 function loseResponse({ forge }: FakeStack): void {
   forge.onRequest = (name) => {
     if (name !== "create") return;
@@ -69,8 +69,8 @@ function loseResponse({ forge }: FakeStack): void {
 
 describe("a pull request whose creation was not confirmed", () => {
   test.each([
-    ["killed", restartAgent],
-    ["without an answer", async (fake: FakeStack) => await Promise.resolve(fake)],
+    ["after a crash", restartAgent],
+    ["after a lost response", async (fake: FakeStack) => await Promise.resolve(fake)],
   ])("%s: a user's close is respected until the drift changes", async (_, resume) => {
     const fake = await openProposalStack();
     loseResponse(fake);

@@ -22,6 +22,7 @@ async function openDeclined(): Promise<FakeStack> {
   return fake;
 }
 
+/** Closes or reopens the pull request as a user, and lets the agent notice. */
 async function answer(fake: FakeStack, state: "open" | "closed"): Promise<void> {
   fake.forge.change(1, { state });
   await fake.clock.pass(EVERY_MS);

@@ -26,7 +26,7 @@ describe("the drift pull request", () => {
     expect(fake.stack.status.pullRequest).toMatchObject({ number: 1, offered: 1 });
   });
 
-  test("a burst of changes makes one pull request, rebuilt at most once per reports.every", async () => {
+  test("a burst of changes opens one pull request, rebuilt at most once per reports.every", async () => {
     const fake = await openProposalStack();
     for (let live = 2; live < 50; live += 1) {
       await snapshot(fake, proposed("x", { live: String(live) }));

@@ -135,7 +135,7 @@ test("a webhook reveals a user's close even while an update is deferred", async 
   expect(fake.forge.pulls).toHaveLength(2);
 });
 
-test("drift that Git has settled causes no more forge reads, although each pass finds it", async () => {
+test("drift whose Git value has since changed causes no more forge reads, although each pass finds it", async () => {
   const fake = await openProposalStack();
   const held = proposed("x", { desired: "0" });
   await snapshot(fake, held);
@@ -169,7 +169,7 @@ describe("after another process takes the Lease", () => {
     expect(fake.forge.reads).toBeGreaterThan(reads);
   });
 
-  test("proposals that the other leader ended are not proposed again", async () => {
+  test("proposals that the other leader removed are not proposed again", async () => {
     const fake = await openProposalStack();
     fake.stack.pullRequests.publish({
       found: [found(proposed("x"), "reverted")],

@@ -32,7 +32,7 @@ test("drift with a credential is reported and stored without its value", async (
 });
 
 test.each(["closed", "merged"] as const)(
-  "a %s report is not opened again after a restart, until there is new drift",
+  "a %s report-only pull request is not opened again after a restart, until there is new drift",
   async (state) => {
     const first = await openProposalStack();
     await revert(first, WITH_PASSWORD);
@@ -49,7 +49,7 @@ test.each(["closed", "merged"] as const)(
   },
 );
 
-test("a report is closed when its drift is gone", async () => {
+test("a report-only pull request is closed when its drift is gone", async () => {
   const fake = await openProposalStack();
   await snapshot(
     fake,

@@ -14,7 +14,7 @@ import {
 } from "../../../../support/agent/proposal-fixture.ts";
 import { proposed } from "../../../../support/documents/proposal-builder.ts";
 
-/** A ConfigMap of many values. */
+/** The manifest of a ConfigMap with these values under the keys `k0`, `k1`, …. */
 function textOf(name: string, values: readonly string[]): string {
   const lines = values.map((value, index) => `  k${index}: ${value}\n`);
   return `apiVersion: v1\nkind: ConfigMap\nmetadata: { name: ${name} }\ndata:\n${lines.join("")}`;
@@ -25,7 +25,10 @@ function driftsOf(name: string, count: number): readonly ProposedDrift[] {
   return Array.from({ length: count }, (_, index) => proposed(`k${index}`, { id }));
 }
 
-/** `a` can be edited. The YAML tags in `b` prevent edits. */
+/**
+ * A stack with two ConfigMaps: `a` has `count` editable values, and `b` has 150 whose YAML tags
+ * prevent edits.
+ */
 async function openFull(count: number): Promise<FakeStack> {
   const fake = await openProposalStack();
   fake.source.commit({

@@ -9,7 +9,7 @@ import { yaml } from "../../../../support/plan/graph-builders.ts";
 const POLL_MS = 30_000;
 
 describe("polling of external targets", () => {
-  test("a target that holds a write is polled once per interval, and releases it within one", async () => {
+  test("a target that holds a write is polled once per interval, and its gate opens at the next poll", async () => {
     const fake = openHeld(["cloud"]);
     runFakeStack(fake);
     await fake.clock.pass(10 * POLL_MS + 1_000);
@@ -134,7 +134,10 @@ describe("polling of external targets", () => {
   });
 });
 
-/** One Kibana at 9.1.0 for each Secret. The external targets do not respond yet. */
+/**
+ * A stack with one Kibana at 9.1.0 for each named Secret, held by external targets that are still
+ * unreachable.
+ */
 function openHeld(names: readonly string[], allow: readonly string[] = ["es.example"]): FakeStack {
   const fake = openFakeStack({ config: [`external: { allow: [${allow.join(", ")}], poll: 30s }`] });
   for (const [index, name] of names.entries()) {

@@ -31,7 +31,10 @@ function lose(before: FakeStack, code: "forbidden" | "unreachable"): FakeStack {
   return openFakeStack({ like: before });
 }
 
-/** An API group becomes available again after the stack has lost its state ConfigMap. */
+/**
+ * A stack that lost its state ConfigMap while an API group was down. The group is back, but listing
+ * its kind is forbidden.
+ */
 async function returnGroup(): Promise<FakeStack> {
   const before = await install(WITH_BOAT);
   silenceBoats(before);

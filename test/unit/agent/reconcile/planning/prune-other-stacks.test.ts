@@ -22,7 +22,10 @@ const USER = "ConfigMap/shop/u";
 const USER_TEXT = configMapText("u", "1", `{ lockstep.dev/after: ${A}@exists }`);
 const FREED_TEXT = configMapText("u", "1");
 
-/** `shop` runs with `a` and `c`. `billing` is configured, but does not run. */
+/**
+ * Runs the stack `shop` with the ConfigMaps `a` and `c`. The stack `billing` is configured with
+ * these files, but does not run.
+ */
 async function installWithOtherStack(files: Readonly<Record<string, string>>): Promise<{
   readonly fake: FakeStack;
   readonly billing: FakeSource;
@@ -124,7 +127,7 @@ describe("with another configured stack that does not run in this process", () =
     await fake.clock.pass(10_000);
   });
 
-  test("an object that it dropped is taken over", async () => {
+  test("an object that the other stack removed from Git is taken over", async () => {
     const { fake, billing } = await installWithOtherStack({ "readme.md": "nothing" });
     const source = new FakeSource();
     source.commit(A_ONLY);
@@ -148,7 +151,10 @@ describe("with another configured stack that does not run in this process", () =
   });
 });
 
-/** `shop` and `billing` of one agent on one cluster; an object of `billing` uses one of `shop`. */
+/**
+ * Runs the stacks `shop` and `billing` in one agent. An object of `billing` depends on one of
+ * `shop`.
+ */
 async function installBoth(): Promise<{
   readonly shop: FakeStack;
   readonly billing: FakeStack;

@@ -13,7 +13,7 @@ import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
 const A = "ConfigMap/shop/a";
 const B = "ConfigMap/shop/b";
 
-/** `b` after `a`, and `c` by itself. */
+/** Three ConfigMaps: `b` depends on `a`, and `c` is independent. */
 const ALL = {
   "a.yaml": configMapText("a", "1"),
   "b.yaml": configMapText("b", "1", "{ lockstep.dev/after: ConfigMap/shop/a@exists }"),

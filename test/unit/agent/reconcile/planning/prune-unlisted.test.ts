@@ -81,7 +81,7 @@ describe("a kind that was unknown at checkout", () => {
     expect(deletes(fake)).toEqual([`delete ${A}`]);
   });
 
-  test("makes another stack's keys unknown for orphans of that kind", async () => {
+  test("prevents ruling out that an orphan of that kind is moving to the other stack", async () => {
     const [own, other] = [await install(C_ONLY), openFakeStack()];
     other.cluster.notServed.add("Boat.sea.example");
     await move(other, WITH_BOAT);
@@ -90,7 +90,10 @@ describe("a kind that was unknown at checkout", () => {
   });
 });
 
-/** The keys that `stack` knows of `other`, when it has this orphan. */
+/**
+ * The object keys of `other` as `stack` sees them when it has this orphan, or undefined if they are
+ * unknown.
+ */
 function keysOfOther(
   stack: Reconciler,
   other: Reconciler,

@@ -40,7 +40,7 @@ async function install(
   return fake;
 }
 
-/** The names of the objects that a new process dry-runs. */
+/** Restarts the agent, and returns the names of the objects that it dry-runs. */
 async function restart(
   like: FakeStack,
   config: string[] = [],

@@ -60,7 +60,7 @@ describe("references that restart a pod", () => {
   test.each([
     [0, "secrets: { window: 0s }"],
     [1, "secrets: { window: 0s, imagePullSecrets: true }"],
-  ])("an image pull Secret causes %i rollouts with %s", async (rollouts, config) => {
+  ])("a change of an image pull Secret causes %i rollouts with %s", async (rollouts, config) => {
     const web = workload("web", { imagePullSecrets: [{ name: "db" }] });
     const stack = await openRestartStack([config], [web, consumer("api", "db")]);
     await stack.changeSecret("db", "two");

@@ -59,7 +59,7 @@ test.each([
   ["serviceAccount: shop/a", "namespace: shop, serviceAccount: a", true],
   ["serviceAccount: shop/a", "serviceAccount: bank/a", false],
   ["allow: { namespaces: [shop] }", "allow: { namespaces: [bank] }", false],
-])("a stack with `%s` sees one with `%s`: %s", (own, other, isSeen) => {
+])("a stack with `%s` may read the state of one with `%s`: %s", (own, other, isSeen) => {
   const { stacks } = configOf(own, other);
   expect(maySee(stacks[0], stacks[1])).toBe(isSeen);
 });
@@ -77,7 +77,7 @@ test("a cluster-wide selection covers only the allowed namespaces", async () => 
   ).rejects.toMatchObject({ code: "forbidden" });
 });
 
-test("each namespace's watch catches up with a write by itself", () => {
+test("the watch of each namespace catches up with a write independently", () => {
   const [fast, slow] = [new FakeCluster(), new FakeCluster()];
   const fake = new FakeCluster();
   fake.watch = (selection, onChange) =>
@@ -95,7 +95,7 @@ test("each namespace's watch catches up with a write by itself", () => {
   expect([hasCaughtUp(watch.state(), inA), hasCaughtUp(watch.state(), inB)]).toEqual([true, false]);
 });
 
-test("a tenant learns only the keys of a stack with other rights", async () => {
+test("a tenant gets only the object keys of a stack with other permissions", async () => {
   const bank = openFakeStack({ name: "bank" });
   bank.source.commit({ "a.yaml": configMapText("a", "1") });
   await bank.stack.source.fetch();

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { RenderCache } from "../../../../../src/agent/source/render/source-cache.ts";
 
+// Each letter is a cache key. The last column lists the keys that had to be rendered.
 test.each([
   ["keeps several small outputs", 100, "abc"],
   ["keeps only the two large outputs that were used last", 5 * 2 ** 20, "abcb"],

@@ -38,6 +38,6 @@ nothing released
     document: { stack: "shop", dryRun: false, objects: [] },
     text: "shop: no managed objects in the cluster\n",
   },
-])("$text", ({ document, text }) => {
+])("prints $text", ({ document, text }) => {
   expect(renderRelease(document, PLAIN)).toBe(text);
 });

@@ -27,6 +27,6 @@ test.each([
   expect([isSshUrl(url), parseSshAddress(url)]).toEqual([true, undefined]);
 });
 
-test.each(["https://host/shop", "./a:b", "/srv/a:b", "shop.git"])("%s is not for SSH", (url) => {
+test.each(["https://host/shop", "./a:b", "/srv/a:b", "shop.git"])("%s is not an SSH URL", (url) => {
   expect([isSshUrl(url), parseSshAddress(url)]).toEqual([false, undefined]);
 });

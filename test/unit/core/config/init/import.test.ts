@@ -8,7 +8,10 @@ import { parseConfig } from "../../../../../src/core/config/parsing/parser.ts";
 
 const url = "https://git.example/team/fleet.git";
 
-/** Reads the result back from the text of the file, which must be a valid configuration. */
+/**
+ * Imports the objects, checks that the rendered file is a valid configuration, and returns its
+ * stacks and the notes.
+ */
 function imported(importer, ...objects) {
   const { stacks, unmapped } = importStacks(importer, objects);
   const text = renderDraft({ context: "prod", kubeconfig: undefined }, stacks);
@@ -94,7 +97,7 @@ describe("from Flux", () => {
     });
   });
 
-  test("every field that is not mapped is listed, and its name stays inside the comment", () => {
+  test("every unmapped field is listed, and a line break in its name cannot escape the YAML comment", () => {
     const object = kustomization({ patches: [{}], postBuild: { future: 1 }, "x\n- name": true });
     const { stacks, notes } = imported(
       FLUX_IMPORTER,

@@ -56,7 +56,7 @@ test.each<Row>([
     includesRights: true,
     reason: undefined,
   },
-  { what: "an integer that JSON keeps", drift: { live: 2 ** 53 - 1 }, reason: undefined },
+  { what: "the largest safe integer", drift: { live: 2 ** 53 - 1 }, reason: undefined },
   {
     what: "a nested integer that may have lost precision",
     drift: { live: { a: [{ b: -(2 ** 53) }] } },
@@ -87,8 +87,11 @@ test.each<Row>([
     file: "shop/my-kustomization.yaml",
     reason: undefined,
   },
-])("$what: $reason", ({ drift, file = "shop/a.yaml", includesRights, reason }) => {
-  const manifest = file === null ? undefined : manifestIn(file);
-  const input = { manifest, includesRights: includesRights === true };
-  expect(findUnadoptable({ ...DRIFT, ...drift }, input)).toBe(reason);
-});
+])(
+  "$what: the reason for refusing is $reason",
+  ({ drift, file = "shop/a.yaml", includesRights, reason }) => {
+    const manifest = file === null ? undefined : manifestIn(file);
+    const input = { manifest, includesRights: includesRights === true };
+    expect(findUnadoptable({ ...DRIFT, ...drift }, input)).toBe(reason);
+  },
+);

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { adopt, type Change } from "../../../../support/adopt/adopt-text.ts";
 
+// A change is `[path, live value]`, where undefined removes the field.
 describe("removing the only member or item keeps the comments around it", () => {
   test.each<readonly [string, Change, string]>([
     ["m:\n  # why\n  a: 1\nz: 1\n", ["/m/a", undefined], "m: {}\n  # why\nz: 1\n"],
@@ -28,7 +29,7 @@ describe("removing the only member or item keeps the comments around it", () => 
     ["m: {a: 1, # one\n  b: 2}\n", ["/m/b", undefined], "m: {a: 1 # one\n  }\n"],
     ["m: {a: 1, # one\n  b: 2, c: 3}\n", ["/m/b", undefined], "m: {a: 1, # one\n  c: 3}\n"],
     ["m: {a: 1, # one\n  b: 2}\n", ["/m/a", undefined], "m: {b: 2}\n"],
-  ])("%j, %j: %j", (body, change, expected) => {
+  ])("%j with the change %j becomes %j", (body, change, expected) => {
     expect(adopt(body, change)).toBe(expected);
   });
 });

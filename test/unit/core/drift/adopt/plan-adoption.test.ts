@@ -10,6 +10,8 @@ import {
   manifestsOf,
 } from "../../../../support/adopt/adopt-text.ts";
 
+// A row is the YAML, the change, and the edited YAML or the reason for refusing. A change is
+// `[path, live value]`, where undefined removes the field.
 describe("a scalar", () => {
   test.each<readonly [string, Json, string]>([
     ["a: old # c\n", "new", "a: new # c\n"],
@@ -38,7 +40,7 @@ describe("a scalar", () => {
     ["a: !!str old\n", "new", "tagged"],
     ["a: 1\n", 1e20, "no-safe-edit"],
     ["{b: 1, a: old, c: 2}\n", "x, y", '{b: 1, a: "x, y", c: 2}\n'],
-  ])("%j becomes %j: %j", (body, live, expected) => {
+  ])("%j with the live value %j becomes %j", (body, live, expected) => {
     const isFlow = body.startsWith("{");
     const written = isFlow ? `spec: ${body}` : body;
     const adopted = adopt(written, [isFlow ? "/spec/a" : "/a", live]);
@@ -58,7 +60,7 @@ describe("a multi-line string", () => {
     ["a: one\n", " x\ny", 'a: " x\\ny"\n'],
     ["a: one\n      \nb: 1\n", "x\ny\n", 'a: "x\\ny\\n"\n      \nb: 1\n'],
     ["a: |\r\n  one\r\nb: 1\r\n", "x\n\ny\n", "a: |\r\n  x\r\n\r\n  y\r\nb: 1\r\n"],
-  ])("%j becomes %j: %j", (body, live, expected) => {
+  ])("%j with the live value %j becomes %j", (body, live, expected) => {
     expect(adopt(body, ["/a", live])).toBe(expected);
   });
 });
@@ -77,7 +79,7 @@ describe("added and removed keys", () => {
     ["m: {a: 1, b: 2}\n", ["/m/a", undefined], "m: {b: 2}\n"],
     ["m: {}\n", ["/m/a", undefined], "not-in-file"],
     ["m:\n  a: 1\n  b: 1", ["/m/b", undefined], "m:\n  a: 1\n"],
-  ])("%j, %j: %j", (body, change, expected) => {
+  ])("%j with the change %j becomes %j", (body, change, expected) => {
     expect(adopt(body, change)).toBe(expected);
   });
 });
@@ -109,7 +111,7 @@ describe("list items", () => {
     ["l:\n- b\n", ['/l/[="a"]', "a"], "l:\n- b\n- a\n"],
     ["l: []\n", ["/l/[port=80,protocol=TCP]/x", 1], "l:\n- port: 80\n  protocol: TCP\n  x: 1\n"],
     ["p:\n- {port: 80}\n", ["/p/[port=80,protocol=TCP]/x", 1], "p:\n- {port: 80, x: 1}\n"],
-  ])("%j, %j: %j", (body, change, expected) => {
+  ])("%j with the change %j becomes %j", (body, change, expected) => {
     expect(adopt(body, change)).toBe(expected);
   });
 });
@@ -123,7 +125,7 @@ describe("anchors and merges", () => {
     [`${BASE}m:\n  <<: *base\n  c: 1\n`, ["/m/a", 3], `${BASE}m:\n  <<: *base\n  c: 1\n  a: 3\n`],
     [`${BASE}m:\n  <<: *base\n`, ["/m/a", undefined], "merged"],
     [`${BASE}m: *base\n`, ["/base/a", 3], "shared-anchor"],
-  ])("%j, %j: %j", (body, change, expected) => {
+  ])("%j with the change %j becomes %j", (body, change, expected) => {
     expect(adopt(body, change)).toBe(expected);
   });
 
@@ -211,7 +213,7 @@ describe("drifts that cannot be adopted", () => {
     ["unclear-path", { path: "m" }],
     ["unclear-path", { path: "/m/[name=a]" }],
     ["too-large", { live: "x".repeat(70_000) }],
-  ])("%s: %j", (reason, { file = FILE, ...change }) => {
+  ])("the reason is %s for %j", (reason, { file = FILE, ...change }) => {
     if (manifest === undefined) throw new Error("there is one");
     const asked: AdoptableDrift = { ...drift, ...change };
     const plan = planAdoption({

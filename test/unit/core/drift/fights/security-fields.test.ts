@@ -46,6 +46,9 @@ test.each<{
   { id: "ConfigMap/shop/a", path: "/data/image", live: "x", never: false },
   { id: "ConfigMap/shop/a", path: "/data", live: { image: "x" }, never: false },
   { id: "Deployment.apps/shop/a", path: "/metadata/labels/image", live: "x", never: false },
-])("$id $path: $never", ({ id, path, live, desired, never }) => {
-  expect(isNeverStopped({ id: idFrom(id), path, live, desired })).toBe(never);
-});
+])(
+  "reverts of $id $path continue despite onBudget: stop: $isExempt",
+  ({ id, path, live, desired, never }) => {
+    expect(isNeverStopped({ id: idFrom(id), path, live, desired })).toBe(never);
+  },
+);

@@ -70,6 +70,7 @@ test("a path that changes again after a quiet window gets a new budget and keeps
   expect(listFights(after, at).map(briefRow)).toEqual(["6 again"]);
 });
 
+/** Formats a fight as `<reverts> <state>[: why it is not enforced][, contested now]`. */
 function briefRow({
   count,
   state,

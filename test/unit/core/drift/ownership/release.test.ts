@@ -32,7 +32,7 @@ const MARKED = settings(
   },
 );
 const BARE = settings("a", { a: "1" });
-/** Has the labels and annotations that record its Secrets and ConfigMaps. */
+/** An object with the labels and annotations that track its Secrets and ConfigMaps. */
 const NOTED = settings(
   "a",
   { a: "1" },
@@ -80,7 +80,7 @@ describe("planObjectRelease", () => {
     { live: managed(BARE, [PERSON]), plan: "" },
     { live: managed(BARE, [OLDER_MARK, PERSON]), plan: "" },
     { live: managed(BARE, [OLDER_MARK, OWN]), plan: 'lockstep-released Update | at "7"' },
-  ])("$plan", ({ live, plan }) => {
+  ])("plans the patch $plan", ({ live, plan }) => {
     expect(brief(live)).toBe(plan);
   });
 

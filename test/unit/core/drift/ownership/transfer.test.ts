@@ -187,7 +187,7 @@ describe("planTransfer", () => {
     expect([plan.patch.length, plan.skipped.length]).toEqual([0, 1]);
   });
 
-  test("an entry of Lockstep's at an older API version keeps it, and takes only paths of that version", () => {
+  test("Lockstep's entry at an older API version keeps that version, and takes only paths of that version", () => {
     const old = { ...own, apiVersion: "v1beta1" };
     const live = managed(body, [old, { ...edit, apiVersion: "v1beta1" }, peer]);
     const plan = transfer(live, [

@@ -34,7 +34,7 @@ test.each([
   ["/data/new", "db.prod", "rendered"],
   ["/data/image", "prod/web:2", undefined],
   ["/data/new", ["--password=hunter2"], "encrypted"],
-])("%s set to %j is private as %s", (path, live, reason) => {
+])("%s set to %j is private for the reason: %s", (path, live, reason) => {
   expect(HIDDEN.find(proposed("x", { path, live }))).toBe(reason);
 });
 

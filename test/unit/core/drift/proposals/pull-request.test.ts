@@ -78,7 +78,7 @@ Lockstep-Offer: demo/shop
       ["open"],
       "2 values of stack `shop` were changed in cluster `demo`, and still differ from Git.",
     ],
-  ] as const)("%d, %s: %s", (count, states, first) => {
+  ] as const)("summarize %d changes in state %s as: %s", (count, states, first) => {
     const edited = Array.from({ length: count }, (_, at) => drift({ path: `/data/${at}` }));
     const lines = render({ edited, states }).body.split("\n");
     const answers = lines.indexOf("## What to do");
@@ -127,7 +127,7 @@ function drift(
   };
 }
 
-/** The states are those of the edited drifts, in turn. */
+/** Renders a pull request. The edited drifts take the `states` in rotation. */
 function render({
   edited,
   refused = [],
@@ -139,7 +139,7 @@ function render({
   readonly refused?: readonly ProposedDrift[];
   readonly states?: readonly ProposedChange["state"][];
   readonly bodyMax?: number;
-  /** Empty if the URL is unknown. */
+  /** The report's URL, or empty if it is unknown. */
   readonly page?: string;
 }): ReturnType<typeof renderPullRequest> {
   const offers = edited.map((each, at): [ProposedDrift, ProposedChange] => {

@@ -79,15 +79,15 @@ describe("proposals in the state ConfigMap", () => {
   });
 
   test.each([
-    ["no JSON", "{"],
-    ["another form", '{"a":1}'],
-    ["too long", `[${" ".repeat(70_000)}]`],
+    ["invalid JSON", "{"],
+    ["another shape", '{"a":1}'],
+    ["excessive length", `[${" ".repeat(70_000)}]`],
     ["a Secret's value", textWith({ id: "Secret/shop/a" })],
-    ["no id", textWith({ id: "nobody" })],
+    ["an invalid id", textWith({ id: "nobody" })],
     ["a credential", textWith({ live: '"https://bot:hunter2@git.example"' })],
     ["a whole object", textWith({ path: "" })],
     ["a value that is not JSON", textWith({ live: "[".repeat(500) })],
-  ])("%s reads as nothing", (_, text) => {
+  ])("stored text with %s is read as no proposals", (_, text) => {
     expect(parseProposals(text)).toEqual({ book: [], notes: NO_NOTES });
   });
 });

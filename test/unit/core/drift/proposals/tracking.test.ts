@@ -19,26 +19,39 @@ import {
   snapshotWith,
 } from "../../../../support/documents/proposal-builder.ts";
 
+// Each expected proposal is `state path=live [in <pull request>] [declined]`.
 describe("which drift is proposed", () => {
   test.each<[string, ProposalCandidate, readonly string[]]>([
-    ["is observed", found(proposed("x"), "observed"), ["open /data/x=2"]],
+    ["is observed is proposed", found(proposed("x"), "observed"), ["open /data/x=2"]],
     [
-      "is observed, by a controller",
+      "a controller made is proposed in observe mode",
       found(proposed("x", { manager: "bot" }), "observed"),
       ["open /data/x=2"],
     ],
-    ["is left by create-only", found(proposed("x"), "observed", "create-only"), []],
-    ["was reverted, from a person", found(proposed("x"), "reverted"), ["reverted /data/x=2"]],
-    ["was reverted, from a controller", found(proposed("x", { manager: "bot" }), "reverted"), []],
+    ["create-only mode keeps is not proposed", found(proposed("x"), "observed", "create-only"), []],
     [
-      "could not be reverted",
+      "a user made is proposed after its revert",
+      found(proposed("x"), "reverted"),
+      ["reverted /data/x=2"],
+    ],
+    [
+      "a controller made is not proposed after its revert",
+      found(proposed("x", { manager: "bot" }), "reverted"),
+      [],
+    ],
+    [
+      "could not be reverted is proposed",
       found(proposed("x", { manager: "bot" }), "failed"),
       ["open /data/x=2"],
     ],
-    ["is contested by a controller", found(proposed("x", { manager: "bot" }), "contested"), []],
-    ["is contested by a user", found(proposed("x"), "contested"), ["open /data/x=2"]],
-    ["is ignored", found(proposed("x"), "ignored"), []],
-    ["is skipped", found(proposed("x"), "skipped"), []],
+    [
+      "a controller contests is not proposed",
+      found(proposed("x", { manager: "bot" }), "contested"),
+      [],
+    ],
+    ["a user contests is proposed", found(proposed("x"), "contested"), ["open /data/x=2"]],
+    ["is ignored is not proposed", found(proposed("x"), "ignored"), []],
+    ["is skipped is not proposed", found(proposed("x"), "skipped"), []],
   ])("a drift that %s", (_, drift, offers) => {
     expect(brief(lookAt([], 0, [drift]))).toEqual(offers);
   });

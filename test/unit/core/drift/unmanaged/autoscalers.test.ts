@@ -7,17 +7,17 @@ const KEDA = "apiVersion: keda.sh/v1alpha1\nkind: ScaledObject";
 
 test.each([
   {
-    what: "an autoscaler scales what it names, in its own namespace",
+    what: "an autoscaler scales its target in its own namespace",
     text: `${HPA}\nmetadata: {name: a, namespace: shop}\nspec: {scaleTargetRef: {apiVersion: apps/v1, kind: StatefulSet, name: db}}`,
     lines: ["StatefulSet.apps/shop/db by HorizontalPodAutoscaler.autoscaling/shop/a"],
   },
   {
-    what: "one of a custom kind keeps its group",
+    what: "a target of a custom kind keeps its group",
     text: `${HPA}\nmetadata: {name: a, namespace: shop}\nspec: {scaleTargetRef: {apiVersion: argoproj.io/v1alpha1, kind: Rollout, name: web}}`,
     lines: ["Rollout.argoproj.io/shop/web by HorizontalPodAutoscaler.autoscaling/shop/a"],
   },
   {
-    what: "a ScaledObject that names only a name means a Deployment",
+    what: "the target of a ScaledObject defaults to a Deployment",
     text: `${KEDA}\nmetadata: {name: a, namespace: shop}\nspec: {scaleTargetRef: {name: web}}`,
     lines: ["Deployment.apps/shop/web by ScaledObject.keda.sh/shop/a"],
   },

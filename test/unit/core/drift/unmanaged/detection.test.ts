@@ -23,6 +23,10 @@ function rule(more: Partial<IgnoreRule>): IgnoreRule {
   };
 }
 
+/**
+ * Formats each unmanaged path as `kind path by cause`, and each rule that points into an atomic
+ * value as `not rule in path`.
+ */
 function lines(
   inputs: Partial<UnmanagedPathInputs>,
   entries: readonly ReturnType<typeof rawEntry>[] = [],
@@ -49,7 +53,7 @@ describe("findUnmanagedPaths", () => {
     { what: "another name", more: { names: ["we"] }, is: [] },
     { what: "an expiry in the future", more: { untilMs: 101 }, is: REPLICAS },
     { what: "an expiry that has passed", more: { untilMs: 100 }, is: [] },
-  ])("a rule for $what", ({ more, is }) => {
+  ])("an ignore rule for $what", ({ more, is }) => {
     expect(lines({ ignore: [rule(more)] })).toEqual(is);
   });
 
@@ -81,7 +85,7 @@ describe("findUnmanagedPaths", () => {
     { who: "kubectl", more: SCALE, is: [] },
     { who: "kube-controller-manager", more: {}, is: [] },
   ])(
-    "if autoscalers cannot be listed, a write by $who makes these paths unmanaged: $is",
+    "if autoscalers cannot be listed, a write by $manager makes these paths unmanaged: $expected",
     ({ who, more, is }) => {
       const unlisted = new Map([["shop", "forbidden"]]);
       const entry = rawEntry(who, { "f:spec": { "f:replicas": {} } }, more);
@@ -100,13 +104,16 @@ describe("findUnmanagedPaths", () => {
       is: ["pattern /webhooks/*/clientConfig/caBundle by controller"],
     },
     { asks: "cert-manager.io/other", is: [] },
-  ])("the CA bundle of a webhook with the annotation $asks", ({ asks, is }) => {
-    const id = idFrom("MutatingWebhookConfiguration.admissionregistration.k8s.io/web");
-    const body = yaml(`metadata: {annotations: {${asks}: a/b}}`);
-    const inputs = { autoscalers: new Map(), listFailed: new Map(), ignore: [], nowMs: 0 };
-    const { paths } = findUnmanagedPaths({ id, body, live: undefined }, inputs);
-    expect(paths.map(({ kind, path, by }) => `${kind} ${path} by ${by}`)).toEqual(is);
-  });
+  ])(
+    "whether the CA bundle is unmanaged on a webhook with the annotation $annotation",
+    ({ asks, is }) => {
+      const id = idFrom("MutatingWebhookConfiguration.admissionregistration.k8s.io/web");
+      const body = yaml(`metadata: {annotations: {${asks}: a/b}}`);
+      const inputs = { autoscalers: new Map(), listFailed: new Map(), ignore: [], nowMs: 0 };
+      const { paths } = findUnmanagedPaths({ id, body, live: undefined }, inputs);
+      expect(paths.map(({ kind, path, by }) => `${kind} ${path} by ${by}`)).toEqual(is);
+    },
+  );
 });
 
 test("without a readable CRD, the scale entry shows which path an autoscaler sets", () => {

@@ -68,7 +68,7 @@ test.each<{
     places: ["/spec/ports/[port=80,protocol=UDP]"],
     left: '{"replicas":2,"ports":[{"port":80,"name":"web"}],"containers":[{"name":"web","image":"web:1"},{"name":"side","image":"side:1"}],"args":["x","y"]}',
   },
-])("omits $places", ({ paths, places, left }) => {
+])("omits $omittedPaths", ({ paths, places, left }) => {
   const { body, places: found } = replaceUnmanaged(BODY, {
     unmanaged: paths,
     shape: SHAPE,

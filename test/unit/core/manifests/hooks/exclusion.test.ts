@@ -13,7 +13,7 @@ it.each([
   "helm.sh/hook: pre-rollback",
   "argocd.argoproj.io/hook: SyncFail",
   "argocd.argoproj.io/hook: PostDelete",
-])("leaves out and names an object with %s", (annotation) => {
+])("skips and reports an object with %s", (annotation) => {
   const what = `Job wipe is not applied: "${annotation}" is not part of a sync`;
   expect(parse(annotation)).toMatchObject({ value: { manifests: [], warnings: [{ what }] } });
 });

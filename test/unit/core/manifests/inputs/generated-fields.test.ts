@@ -22,6 +22,7 @@ function pem(body: string) {
   return `-----BEGIN CERTIFICATE-----\nMII${body}\n-----END CERTIFICATE-----\n`;
 }
 
+// Columns: title, first render, second render, live value, and the value to apply.
 test.each<[string, Json, Json, Json, Json]>([
   ["a password", "aXq1", "aZp1", "any\nthing", "any\nthing"],
   ["a number", 1, 2, 3, 3],

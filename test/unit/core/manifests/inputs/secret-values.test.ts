@@ -10,8 +10,8 @@ test.each([
   ["truncated and in upper case", "CORRECT-HORSE", true],
   ["as a short word", "pin=x7", true],
   ["possibly as a checksum", "ab".repeat(32), true],
-  ["not inside another word", "nginx7", false],
-  ["not in an image digest", `web@sha256:${"ab".repeat(32)}`, false],
+  ["only as a whole word if it is short", "nginx7", false],
+  ["as a checksum only outside image digests", `web@sha256:${"ab".repeat(32)}`, false],
 ])("a secret is found %s", (_, text, isFound) => {
   expect(secrets.occursIn({ list: [{ text }] })).toBe(isFound);
 });

@@ -62,6 +62,10 @@ test.each([
   ).toContain(message);
 });
 
+/**
+ * Builds an object of `"<apiVersion> <kind>"` with the value at a dotted path, where `0` is a list
+ * index.
+ */
 function objectWith(type: string, path: string, value: Json): JsonObject {
   const [apiVersion = "", kind = ""] = type.split(" ");
   const [first = "", ...rest] = path.split(".");
@@ -128,7 +132,7 @@ test.each([
   ["v1 ConfigMap", "data.version", "${VERSION}", undefined],
   ["v1 ConfigMap", "data.settings", "a: 1\nb: ${UNSET:=2}", undefined],
   ["v1 Pod", "spec.volumes.0.secret.defaultMode", "${UNSET:=0440}", undefined],
-])("the warning for %s, %s: %j is %s", (...[type, path, template, cause]) => {
+])("in %s, %s set to %j gives the warning: %s", (...[type, path, template, cause]) => {
   const variables = {
     values: { VERSION: "1.10", PEM: "ample" },
     secretNames: [],
@@ -145,7 +149,7 @@ test.each([
   expect(texts.filter((text) => !text.includes(path) || text.includes("ample"))).toEqual([]);
 });
 
-test.each(["labels", "annotations"])("Flux's opt-out counts in %s", (field) => {
+test.each(["labels", "annotations"])("Flux's opt-out is respected in %s", (field) => {
   const object = {
     metadata: { [field]: { "kustomize.toolkit.fluxcd.io/substitute": "disabled" } },
     a: "${UNSET}",
@@ -180,7 +184,7 @@ test.each([
   ["unescaped by Flux", "$${A}", "${A}", true, ["A"]],
   ["left alone by Flux", "echo ${A}", "print ${A}", true, []],
   ["on an object without Flux", "${A}", "1", false, []],
-])("an expression %s", (...[, written, live, isOfFlux, names]) => {
+])("finds the unfilled variables of an expression %s", (...[, written, live, isOfFlux, names]) => {
   const labels = { [isOfFlux ? "kustomize.toolkit.fluxcd.io/name" : "app"]: "app" };
   expect(
     findUnfilledVariables({ data: { k: written } }, { metadata: { labels }, data: { k: live } }),

@@ -21,13 +21,16 @@ test.each([
   { objects: 1, lines: 200, isCut: true },
   { objects: 100, lines: 100, isCut: true },
   { objects: 5000, lines: 1, isCut: true },
-])("$objects objects of $lines lines fit a comment; cut: $isCut", ({ objects, lines, isCut }) => {
-  const text = render(objects, "a line of some length\n".repeat(lines));
-  expect(text.length).toBeLessThanOrEqual(MARKDOWN_LENGTH_MAX);
-  expect(text).toContain(`**${objects} to change**`);
-  expect(text.includes("This plan is truncated")).toBe(isCut);
-  expect(text.match(/^```$/gm)?.length).toBe(text.match(/^```diff$/gm)?.length);
-});
+])(
+  "$objects objects of $lines lines fit a comment; truncated: $isCut",
+  ({ objects, lines, isCut }) => {
+    const text = render(objects, "a line of some length\n".repeat(lines));
+    expect(text.length).toBeLessThanOrEqual(MARKDOWN_LENGTH_MAX);
+    expect(text).toContain(`**${objects} to change**`);
+    expect(text.includes("This plan is truncated")).toBe(isCut);
+    expect(text.match(/^```$/gm)?.length).toBe(text.match(/^```diff$/gm)?.length);
+  },
+);
 
 test.each(["```", "`````", "\r```", "/merge", "  /close now", "\u001b[2J"])(
   "the line %j stays inside its code block",
@@ -50,7 +53,7 @@ test("a prune that deletes data is flagged in its row and in the summary", () =>
   expect(text).toMatch(/is \*\*pruned\*\*\. \*\*This deletes data:\*\* .*all of it/);
 });
 
-test("the order has no column for waits if nothing waits", () => {
+test("the rollout table has no column for blockers if no object is held", () => {
   expect(render(1, "a")).toContain("| Step | Object | Action |\n");
 });
 

@@ -62,20 +62,32 @@ describe("any other value", () => {
   test.each<[string, Json | undefined, string]>([
     ["keys are sorted", { b: 1, a: [true, null] }, '{"a":[true,null],"b":1}'],
     [
-      "credentials of a URL inside",
+      "credentials in a nested URL are masked",
       { a: ["https://u:p@host/x"] },
       '{"a":["https://(credentials)@host/x"]}',
     ],
-    ["credentials in a key", { "https://u:p@host": 1 }, '{"https://(credentials)@host":1}'],
-    ["1 KiB is whole", "x".repeat(1024), `"${"x".repeat(1024)}"`],
-    ["more is cut, and says so", "x".repeat(1025), `"${"x".repeat(1003)}… (cut, 1025 bytes)"`],
-    ["never inside a character", "é".repeat(600), `"${"é".repeat(501)}… (cut, 1200 bytes)"`],
+    [
+      "credentials in a key are masked",
+      { "https://u:p@host": 1 },
+      '{"https://(credentials)@host":1}',
+    ],
+    ["1 KiB is kept whole", "x".repeat(1024), `"${"x".repeat(1024)}"`],
+    [
+      "a longer value is truncated, with its size",
+      "x".repeat(1025),
+      `"${"x".repeat(1003)}… (cut, 1025 bytes)"`,
+    ],
+    [
+      "truncation never splits a character",
+      "é".repeat(600),
+      `"${"é".repeat(501)}… (cut, 1200 bytes)"`,
+    ],
     [
       "a large object becomes text",
       { a: "x".repeat(2000) },
       `"{\\"a\\":\\"${"x".repeat(997)}… (cut, 2008 bytes)"`,
     ],
-    ["nothing", undefined, "null"],
+    ["an absent value becomes null", undefined, "null"],
   ])("%s", (_title, value, expected) => {
     expect(redact("ConfigMap/shop/a", "/data/x", value)).toBe(expected);
   });

@@ -17,7 +17,7 @@ import {
   stackStatus,
 } from "../../../../support/documents/status-builder.ts";
 
-// The inputs are worded as releases e4b1e2e and 3eaf4ae stored them.
+// Stores a status and reads it back. The tests use the wording of releases e4b1e2e and 3eaf4ae.
 
 function storeAndRead(fields: Partial<StackStatus>): StackStatus {
   const status = readStatus(renderStatusText(stackStatus(fields)));

@@ -23,7 +23,7 @@ const held = objectStatus("Deployment.apps/shop/web", {
   ],
 });
 
-/** `commit state description`. */
+/** The commit statuses of a stack, each as `commit state description`. */
 function lines(status: Partial<StackStatus>, max = 500): readonly string[] {
   const stack = stackStatus({ revision: REVISION, tip: REVISION, objects: [ready], ...status });
   return describeCommits(stack, max).map(

@@ -41,7 +41,7 @@ const rows: readonly (readonly [WrittenDrift, outcome: string])[] = [
   ],
 ];
 
-test.each(rows)("%j → %s", (written, outcome) => {
+test.each(rows)("the drift %j has the outcome: %s", (written, outcome) => {
   const skip = { label: "a/skip", by: "anna", at: "", until: "" };
   const preview = stackStatus({
     objects: [objectStatus(WEB, { skip, blockers: [blockerStatus(DB)] })],

@@ -57,8 +57,11 @@ const rows: readonly (readonly [WrittenDrift, who: string, certainty: RegExp])[]
   ],
 ];
 
-test.each(rows)("%j → %s, %s", (written, who, certainty) => {
-  const drift = driftStatus("Deployment.apps/shop/web", written);
-  expect(nameWriter(drift)).toBe(who);
-  expect(explainCertainty(drift)).toMatch(certainty);
-});
+test.each(rows)(
+  "the drift %j is attributed to %s, and explained as %s",
+  (written, who, certainty) => {
+    const drift = driftStatus("Deployment.apps/shop/web", written);
+    expect(nameWriter(drift)).toBe(who);
+    expect(explainCertainty(drift)).toMatch(certainty);
+  },
+);

@@ -37,6 +37,6 @@ test.each<readonly [Partial<FightStatus>, string]>([
     { managers: [], path: "", state: "quiet" },
     "an unknown field manager changed the whole object 9 times: contested earlier, unchanged since",
   ],
-])("a fight %o", (fight, told) => {
+])("explains the fight %o", (fight, told) => {
   expect(explainFight({ ...NINE, ...fight })).toBe(told);
 });

@@ -19,7 +19,7 @@ function gitOf(
   return desired === undefined ? undefined : { desired, revision: "c0ffee", unmanaged: released };
 }
 
-/** `path = value (Git: desired): manager standing: why`, one line for each owner. */
+/** Formats each owner of a field as `path = value (Git: desired): manager role: explanation`. */
 function lines(
   live: JsonObject,
   desiredObject: JsonObject | undefined,

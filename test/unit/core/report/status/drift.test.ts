@@ -18,7 +18,7 @@ const reverting = objectPlan(ID, {
   step: writeStep(ID, { why: "revert", revision: OLD }),
 });
 
-/** The drifts, and whether all is in sync. */
+/** Formats a status as `<class> <action>, …: in sync` or `…: out of sync`. */
 function brief({ drift, inSync }: StackStatus): string {
   const told = drift.map((each) => `${each.class} ${each.action}`).join(", ") || "nothing";
   return `${told}: ${inSync ? "in sync" : "out of sync"}`;
@@ -79,15 +79,20 @@ describe("the time at which a drift was first seen", () => {
     readonly now: typeof reverting;
     readonly seenAt: readonly string[];
   }>([
-    { title: "it stays open", before: found, now: found, seenAt: [early] },
-    { title: "it is reverted later", before: found, now: taken, seenAt: [early] },
+    { title: "is kept while the drift stays open", before: found, now: found, seenAt: [early] },
+    { title: "is kept when the drift is reverted", before: found, now: taken, seenAt: [early] },
     {
-      title: "it was reverted and remains only in the history",
+      title: "is kept in the history of reverts",
       before: taken,
       now: objectPlan(ID),
       seenAt: [early],
     },
-    { title: "it came again after its revert", before: taken, now: taken, seenAt: [late] },
+    {
+      title: "is reset when the drift recurs after a revert",
+      before: taken,
+      now: taken,
+      seenAt: [late],
+    },
   ])("$title", ({ before, now, seenAt }) => {
     const results = resultsOf({ [ID]: { kind: "written" } as const });
     const first = passRecord(planOf(before), { now: early, results });

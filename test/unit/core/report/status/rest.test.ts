@@ -27,8 +27,8 @@ const DEADLOCK = { type: "Deadlock", since: "", message: "" } as const;
 const SLOWED = { type: "RestartsSlowed", since: "", message: "" } as const;
 
 /**
- * Parses `a Ready` or `b DelayingChanges behind a NotReady`. The prefix `observe:` sets the
- * object's mode.
+ * Parses `[observe:]<id> <phase> [behind <target> <reason>…]`. `observe:` sets the mode, and
+ * `behind` lists the blockers.
  */
 function objectFrom(text: string): ObjectStatus {
   const [id = "", word = "", , ...behind] = text.split(" ");
@@ -52,13 +52,13 @@ describe("isAtRest", () => {
     { objects: ["a Ready", "b Done", "c Stalled", "d Skipped"], isResting: true },
     { objects: ["a Ready", "b ApplyingChanges"], isResting: false },
     { objects: ["a Pending"], isResting: false },
-    // The restart is debounced, and a sync that ended earlier would never perform it.
+    // The restart is debounced, so a sync that stopped now would never perform it.
     {
       objects: [],
       more: { objects: [objectStatus("a", { conditions: [DUE] })] },
       isResting: false,
     },
-    // A Secret or ConfigMap that keeps changing.
+    // A Secret or ConfigMap keeps changing, so restarts are rate-limited.
     {
       objects: [],
       more: { objects: [objectStatus("a", { conditions: [DUE, SLOWED] })] },
@@ -151,7 +151,7 @@ describe("isAtRest", () => {
       more: { drift: [driftStatus("a", { action: "observed" })] },
       isResting: true,
     },
-  ])("$objects $more → $isResting", ({ objects, isResting, more }) => {
+  ])("$objects with $overrides is at rest: $isResting", ({ objects, isResting, more }) => {
     expect(isAtRest(stackStatus({ objects: objects.map(objectFrom), ...more }))).toBe(isResting);
   });
 

@@ -18,6 +18,7 @@ const [STALLED, ROLLING, READY] = ["Stalled", "ApplyingChanges", "Ready"].map((p
   objects: [{ id: "web", phase }],
 }));
 
+// Each row is a series of statuses, and the event that each causes ("" for none).
 test.each([
   [
     "a commit rolls out once",

@@ -35,7 +35,10 @@ const changing = objectPlan(ID, {
   step: writeStep(ID),
 });
 
-/** `action phase, drifts, refusals`, and whether all is in sync. */
+/**
+ * Formats each object's action and phase, each drift's class and action, the error codes, and
+ * whether the stack is in sync.
+ */
 function brief({ objects, drift, refusals, inSync }: StackStatus): string {
   const parts = [
     ...objects.map((each) => `${each.action} ${each.phase}`),
@@ -65,7 +68,7 @@ describe("the status of one object", () => {
       status: "skip Skipped: in sync",
     },
     {
-      title: "a change in a preview is still to be done",
+      title: "a change in a preview is pending",
       plan: changing,
       status: "apply ApplyingChanges: out of sync",
     },
@@ -76,7 +79,7 @@ describe("the status of one object", () => {
       status: "apply ApplyingChanges: out of sync",
     },
     {
-      title: "a revert in a preview is what would be done",
+      title: "a revert in a preview is only planned",
       plan: reverting,
       status: "revert Ready, changed reverted: out of sync",
     },
@@ -240,14 +243,17 @@ test.each<{ readonly action: OrphanPlan["action"]; readonly inSync: boolean }>([
   { action: "prune", inSync: false },
   { action: "hold", inSync: false },
   { action: "keep", inSync: true },
-])("an orphan to $action is named with the reason; in sync: $inSync", ({ action, inSync }) => {
-  const ref = { id: held.ref.id, apiVersion: "v1" };
-  const rest = { behind: [], requeueAtMs: undefined, step: undefined };
-  const orphans = [{ ref, action, reason: "gone from Git", ...rest }];
-  const { status } = summarizePass(passRecord({ ...planOf(), orphans }));
-  expect(status.orphans).toEqual([{ id: ID, action, reason: "gone from Git" }]);
-  expect(status.inSync).toBe(inSync);
-});
+])(
+  "an orphan with the action $action is listed with its reason; in sync: $inSync",
+  ({ action, inSync }) => {
+    const ref = { id: held.ref.id, apiVersion: "v1" };
+    const rest = { behind: [], requeueAtMs: undefined, step: undefined };
+    const orphans = [{ ref, action, reason: "gone from Git", ...rest }];
+    const { status } = summarizePass(passRecord({ ...planOf(), orphans }));
+    expect(status.orphans).toEqual([{ id: ID, action, reason: "gone from Git" }]);
+    expect(status.inSync).toBe(inSync);
+  },
+);
 
 test("a change in a suspended stack stays Pending", () => {
   const suspension = { reason: "freeze", until: "", since: "2026-01-01T00:00:00Z" };

@@ -94,7 +94,7 @@ test.each<{
     written: { git: [] },
     left: [["", "removed from Git"]],
   },
-])("$what: $left", ({ written, left, isContested = false }) => {
+])("$what: $unenforced", ({ written, left, isContested = false }) => {
   const { plan } = decide(fought(written));
   expect([...(findUnenforcedFights(plan).get(ID) ?? [])]).toEqual(left);
   const conditions = plan.objects.flatMap((each) => each.conditions.map(({ type }) => type));

@@ -30,7 +30,7 @@ describe("parseFieldSet, then formatFieldSet", () => {
   test.each<{ what: string; json: Json; out: string }>([
     { what: "a leaf", json: { "f:a": {} }, out: `{"f:a":{}}` },
     {
-      what: "a container that is no member",
+      what: "a container that is not a member",
       json: { "f:a": { "f:b": {} } },
       out: `{"f:a":{"f:b":{}}}`,
     },
@@ -85,7 +85,11 @@ describe("parseFieldSet, then formatFieldSet", () => {
       out: `{"f:\uFFFD":{},"f:\u{1F600}":{}}`,
     },
     { what: "an unknown prefix", json: { "z:a": { "f:b": {} }, "f:c": {} }, out: `{"f:c":{}}` },
-    { what: "only an unknown prefix below", json: { "f:c": { "z:a": {} } }, out: `{"f:c":{}}` },
+    {
+      what: "a field whose only child has an unknown prefix",
+      json: { "f:c": { "z:a": {} } },
+      out: `{"f:c":{}}`,
+    },
     {
       what: "no colon",
       json: { fa: {} },
@@ -116,7 +120,11 @@ describe("parseFieldSet, then formatFieldSet", () => {
       json: { "i: 0": {} },
       out: `refused: "i: 0" is not a valid index`,
     },
-    { what: "an index in words", json: { "i:x": {} }, out: `refused: "i:x" is not a valid index` },
+    {
+      what: "a non-numeric index",
+      json: { "i:x": {} },
+      out: `refused: "i:x" is not a valid index`,
+    },
     {
       what: "an integer beyond 2^53",
       json: { "v:9007199254740993": {} },
@@ -132,7 +140,7 @@ describe("parseFieldSet, then formatFieldSet", () => {
       json: null,
       out: "refused: a field set is not an object",
     },
-  ])("$what → $out", ({ json, out }) => {
+  ])("$what → $expected", ({ json, out }) => {
     expect(brief(json)).toBe(out);
   });
 

@@ -26,7 +26,7 @@ describe("readManagerEntries", () => {
     { live: { metadata: null } },
     { live: { metadata: { managedFields: [] } } },
     { live: { metadata: { managedFields: "x" } } },
-  ])("$live is stripped", ({ live }) => {
+  ])("$live counts as stripped of managedFields", ({ live }) => {
     expect(readManagerEntries(live)).toEqual({ entries: [], undecodable: 0, isStripped: true });
   });
 });

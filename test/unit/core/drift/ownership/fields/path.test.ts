@@ -39,7 +39,7 @@ describe("formatPath", () => {
     { path: [{ kind: "value", value: 1 }], text: "/[=1]" },
     { path: [{ kind: "index", index: 2 }], text: "/2" },
     { path: [field("[name=x]")], text: `/["[name=x]"]` },
-  ])("$text", ({ path, text }) => {
+  ])("formats $text", ({ path, text }) => {
     expect(formatPath(path)).toBe(text);
   });
 });
@@ -62,7 +62,7 @@ describe("matchesPattern", () => {
     { pattern: "/metadata/annotations/x.io~1*", path: "/metadata/annotations/x.io~1a", is: true },
     { pattern: "/a/x*b*c", path: "/a/x1b2b3c", is: true },
     { pattern: "/a/x*xc", path: "/a/xc", is: false },
-  ])("$pattern on $path: $is", ({ pattern, path, is }) => {
+  ])("$pattern matches $path: $expected", ({ pattern, path, is }) => {
     expect(matchesPattern(pattern, path)).toBe(is);
   });
 
@@ -99,7 +99,7 @@ describe("resolvePath and setsPath", () => {
       sets: true,
     },
     {
-      what: "no item of another protocol",
+      what: "an item of another protocol does not match",
       path: [spec, field("ports"), item({ port: 80, protocol: "UDP" })],
       value: undefined,
       sets: false,
@@ -111,19 +111,19 @@ describe("resolvePath and setsPath", () => {
       sets: true,
     },
     {
-      what: "the one item that may leave a key out",
+      what: "the only item that matches without an omitted key",
       path: [spec, field("dup"), item({ region: "eu", zone: "1" }), field("a")],
       value: 1,
       sets: true,
     },
     {
-      what: "neither of two that may leave a key out",
+      what: "two items that match without an omitted key are ambiguous",
       path: [spec, field("twice"), item({ region: "eu", zone: "1" })],
       value: undefined,
       sets: false,
     },
     {
-      what: "no item at all",
+      what: "a missing item",
       path: [spec, field("ports"), item({ port: 1, protocol: "TCP" }), field("name")],
       value: undefined,
       sets: false,
@@ -146,9 +146,14 @@ describe("resolvePath and setsPath", () => {
       value: "y",
       sets: true,
     },
-    { what: "below null", path: [spec, field("none"), field("a")], value: undefined, sets: true },
     {
-      what: "below a scalar",
+      what: "a path below null",
+      path: [spec, field("none"), field("a")],
+      value: undefined,
+      sets: true,
+    },
+    {
+      what: "a path below a scalar",
       path: [spec, field("scalar"), field("a")],
       value: undefined,
       sets: true,
@@ -166,12 +171,17 @@ describe("resolvePath and setsPath", () => {
       sets: true,
     },
     {
-      what: "below an empty map",
+      what: "a path below an empty map",
       path: [spec, field("empty"), field("a")],
       value: undefined,
       sets: false,
     },
-    { what: "an inherited name", path: [spec, field("toString")], value: undefined, sets: false },
+    {
+      what: "a property inherited from Object",
+      path: [spec, field("toString")],
+      value: undefined,
+      sets: false,
+    },
   ])("$what", ({ path, value, sets }) => {
     const found = resolvePath(body, path);
     expect(found.kind === "found" ? found.value : undefined).toEqual(value);

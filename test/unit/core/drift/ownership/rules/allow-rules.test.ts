@@ -10,6 +10,7 @@ import {
 import { isNeverTouched } from "../../../../../../src/core/drift/ownership/rules/never-touched.ts";
 import { parseObjectId } from "../../../../../../src/core/model/object/object-id.ts";
 
+/** Parses `manager/operation[/subresource]` as a managedFields entry. */
 function entry(text: string): ManagerEntry {
   const [manager = "", operation, subresource = ""] = text.split("/");
   return {
@@ -49,7 +50,7 @@ describe("managerRoleOf", () => {
     { who: "kubectl-client-side-apply/Apply", standing: "other" },
     { who: "before-first-apply/Update", standing: "legacy" },
     { who: "ancient-changes/Update", standing: "other" },
-  ])("$who is $standing", ({ who, standing }) => {
+  ])("$writer has the role $role", ({ who, standing }) => {
     expect(managerRoleOf(entry(who), rules())).toBe(standing);
   });
 
@@ -58,7 +59,7 @@ describe("managerRoleOf", () => {
     { who: "old/Update", standing: "legacy" },
     { who: "lockstep/Update", standing: "legacy" },
     { who: "lockstep/Apply", standing: "own" },
-  ])("renamed from old and lockstep: $who is $standing", ({ who, standing }) => {
+  ])("with renamedFrom [old, lockstep], $writer has the role $role", ({ who, standing }) => {
     expect(managerRoleOf(entry(who), rules([], ["old", "lockstep"]))).toBe(standing);
   });
 });
@@ -82,43 +83,43 @@ describe("isAllowed", () => {
     { what: "regex", rule: regex, who: "vpa/Update", path: "/spec", is: true },
     { what: "regex", rule: regex, who: "vpa/Update", path: "/spec/again", is: true },
     { what: "regex", rule: regex, who: "vpax/Update", path: "/spec", is: false },
-    { what: "narrow", rule: narrow, who: "vpa/Apply", path: resources, is: true },
+    { what: "a narrow rule", rule: narrow, who: "vpa/Apply", path: resources, is: true },
     {
-      what: "narrow, other operation",
+      what: "a narrow rule, another operation",
       rule: narrow,
       who: "vpa/Update",
       path: resources,
       is: false,
     },
     {
-      what: "narrow, other path",
+      what: "a narrow rule, another path",
       rule: narrow,
       who: "vpa/Apply",
       path: "/spec/replicas",
       is: false,
     },
     {
-      what: "built in",
+      what: "a built-in rule",
       rule: exact,
       who: "kube-controller-manager/Update",
       path: "/spec/x",
       is: true,
     },
     {
-      what: "built in, not for scale",
+      what: "a built-in rule, through scale",
       rule: exact,
       who: "kube-controller-manager/Update/scale",
       path: "/spec/replicas",
       is: false,
     },
     {
-      what: "user's, for scale",
+      what: "a configured rule, through scale",
       rule: exact,
       who: "vpa/Update/scale",
       path: "/spec/replicas",
       is: true,
     },
-  ])("$what: $who on $path: $is", ({ rule, who, path, is }) => {
+  ])("$what: $writer may write $path: $expected", ({ rule, who, path, is }) => {
     expect(isAllowed(entry(who), { id: id("Deployment.apps/shop/web"), path }, rules([rule]))).toBe(
       is,
     );
@@ -210,7 +211,7 @@ describe("isNeverTouched", () => {
       is: true,
     },
     { kind: "APIService.apiregistration.k8s.io", path: "/spec/caBundle", is: true },
-  ])("$kind $path: $is", ({ kind, path, is }) => {
+  ])("$path of a $kind is never touched: $expected", ({ kind, path, is }) => {
     const options = { revert: [], labels: ["team-skip"] };
     expect(isNeverTouched(id(`${kind}/x`), path, options)).toBe(is);
   });
