@@ -1,7 +1,7 @@
 import { configMapText, type FakeStack, openFakeStack } from "../agent/fake-stack.ts";
 import { yaml } from "../plan/graph-builders.ts";
 
-/** The dependency of `BOAT` and `SECRET`. */
+/** The object that `BOAT` and `SECRET` depend on. */
 export const A = "ConfigMap/shop/a";
 export const BOAT = "Boat.sea.example/shop/b";
 export const SECRET = "Secret/shop/s";
@@ -26,14 +26,14 @@ metadata: {name: v1.sea.example}
 spec: {group: sea.example, version: v1, service: {name: sea, namespace: sea}}
 `);
 
-/** Registers that server, but makes it unresponsive. */
+/** Registers the aggregated API server of `Boat`, and makes it unresponsive. */
 export function silenceBoats({ cluster }: FakeStack): void {
   cluster.put(AGGREGATED);
   cluster.notServed.add("Boat.sea.example");
   cluster.silent.add("sea.example");
 }
 
-/** Makes it respond again. */
+/** Makes the aggregated API server of `Boat` respond again. */
 export function serveBoats({ cluster }: FakeStack): void {
   cluster.notServed.clear();
   cluster.silent.clear();
@@ -48,14 +48,14 @@ export async function passes(fake: FakeStack, count: number): Promise<void> {
   }
 }
 
-/** A stack that has these files in Git, and applied them. */
+/** Opens a stack and applies these files. */
 export async function install(files: Readonly<Record<string, string>>): Promise<FakeStack> {
   const fake = openFakeStack();
   await move(fake, files);
   return fake;
 }
 
-/** A commit, and the passes after it. */
+/** Commits the files and runs four passes. */
 export async function move(
   fake: FakeStack,
   files: Readonly<Record<string, string>>,
@@ -64,7 +64,7 @@ export async function move(
   await passes(fake, 4);
 }
 
-/** The deletes that were sent. */
+/** The delete requests that the cluster received. */
 export function deletes({ cluster }: FakeStack): readonly string[] {
   return cluster.requests.filter((line) => line.startsWith("delete "));
 }

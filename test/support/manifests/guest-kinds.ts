@@ -4,20 +4,21 @@ import { admin } from "../cluster/real-cluster.ts";
 import { eventually } from "../runner/eventually.ts";
 
 /**
- * Schemaless kinds of other tools. Their CRDs stay, because other tests use them at the same time.
+ * Schemaless kinds of other tools. Their CRDs are never deleted, because concurrent tests share
+ * them.
  */
 const GUESTS = {
   ScaledObject: { group: "keda.sh", plural: "scaledobjects", subresources: { status: {} } },
   // Has its pod template at a path that no built-in kind uses: `spec.machine.template`.
   Engine: { group: "machines.example", plural: "engines", subresources: {} },
-  // Argo CD writes the status of an Application with the rest of it.
+  // Has no status subresource, like Argo CD's own CRD:
   // https://github.com/argoproj/argo-cd/blob/master/manifests/crds/application-crd.yaml
   Application: { group: "argoproj.io", plural: "applications", subresources: {} },
 } as const;
 
 const VERSION = "v1alpha1";
 
-/** An object of such a kind, as a manifest. */
+/** A manifest of a third-party kind. */
 export function guestObject(
   kind: keyof typeof GUESTS,
   name: string,
@@ -26,7 +27,7 @@ export function guestObject(
   return { apiVersion: `${GUESTS[kind].group}/${VERSION}`, kind, metadata: { name }, spec };
 }
 
-/** Resolves when the server serves the kind. */
+/** Applies the kind's CRD and waits until it is established. */
 export async function serveGuest(kind: keyof typeof GUESTS): Promise<void> {
   const { group, plural, subresources } = GUESTS[kind];
   const schema = {

@@ -15,7 +15,7 @@ export function syncWave(wave: number): JsonObject {
   return { "argocd.argoproj.io/sync-wave": String(wave) };
 }
 
-/** A name that ends with a dash becomes `generateName`. */
+/** A hook Job. A name that ends with a dash becomes `generateName`. */
 export function hookJob(
   name: string,
   annotations: JsonObject,

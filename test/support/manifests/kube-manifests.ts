@@ -15,12 +15,15 @@ function fileOf(object: JsonObject): string {
   return `${kind}-${name.replaceAll(":", "-")}.yaml`.toLowerCase();
 }
 
-/** Where a namespaced manifest's object is, when the manifest names no namespace. */
+/** The API target of a manifest in this namespace. */
 export function targetIn(namespace: string, object: JsonObject): Target {
   return { ...targetOf(object), namespace };
 }
 
-/** One container with image `web:1.0.0`, one replica. More of the spec and of the metadata is added to it. */
+/**
+ * A Deployment with one replica of `web:1.0.0`. The second argument adds metadata, spec and pod
+ * fields.
+ */
 export function deployment(
   name: string,
   more: {
@@ -45,7 +48,7 @@ export function deployment(
   };
 }
 
-/** Port 80; the server fills in everything else. */
+/** A Service on port 80 that selects `app: <name>`. */
 export function service(
   name: string,
   spec: JsonObject = {},

@@ -2,7 +2,7 @@ import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { Files } from "../git/git-repository.ts";
 import { manifestFiles, settings } from "./kube-manifests.ts";
 
-/** ConfigMaps that one pass writes one after the other: each waits until the one before it is there. */
+/** ConfigMaps that one pass writes in order: each has an `exists` gate on the previous one. */
 export function settingsInOrder(names: readonly string[], text: string): Files {
   return manifestFiles(
     ...names.map((name, index) => {

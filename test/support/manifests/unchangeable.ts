@@ -19,7 +19,10 @@ export async function writesOf(
     .map(({ verb, code }) => `${verb} ${code}`);
 }
 
-/** A Deployment with two pods of an image, whose labels are its selector, too. `pods`: annotations on them. */
+/**
+ * A Deployment with two replicas of `<name>:<version>`. `labels` are both the pod labels and the
+ * selector. `pods` are the pod annotations.
+ */
 export function rolling(
   name: string,
   version: string,
@@ -58,7 +61,7 @@ export function statefulSet(name: string, spec: JsonObject): JsonObject {
   };
 }
 
-/** A claim of one gibibyte. */
+/** A PersistentVolumeClaim of 1Gi. */
 export function claim(name: string, accessMode: string): JsonObject {
   return {
     apiVersion: "v1",
@@ -68,7 +71,7 @@ export function claim(name: string, accessMode: string): JsonObject {
   };
 }
 
-/** An object of a kind that has more than a spec. */
+/** An object named `old` with these top-level fields. */
 export function immutable(kind: string, apiVersion: string, body: JsonObject): JsonObject {
   return { apiVersion, kind, metadata: { name: "old" }, ...body };
 }

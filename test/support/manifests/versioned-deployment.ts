@@ -1,7 +1,9 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { template, workload } from "./workload-manifests.ts";
 
-/** The text of a Deployment without a namespace, whose image tag and version label are `version`. */
+/**
+ * The JSON of a Deployment without a namespace, whose image tag and version label are `version`.
+ */
 export function versionedDeployment(
   name: string,
   version: string,

@@ -8,7 +8,7 @@ export function template(app: string, tag: string, spec: JsonObject = {}): JsonO
   };
 }
 
-/** A workload in the namespace `shop` that selects the pods of its own name. */
+/** A workload in the namespace `shop` that selects `app: <name>`. */
 export function workload(
   kind: "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet",
   name: string,

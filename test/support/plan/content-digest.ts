@@ -4,8 +4,9 @@ import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 
 /**
- * The digest of an object under the key `k1` of a ring, implemented independently: HMAC-SHA-256 over kind, type,
- * the number of entries, each key and value, and the same for bytes; each part with its length before it in four bytes.
+ * An independent implementation of the content digest, with the key `k1` of the digest key Secret.
+ * It is an HMAC-SHA-256 over kind, type, the number of entries, each key and value, and the same
+ * for `binaryData`. Each part has a four-byte length prefix.
  */
 export async function contentDigest(ring: Target, source: JsonObject): Promise<string> {
   const key = Buffer.from(textAt(await admin().get(ring), "data", "k1") ?? "", "base64");

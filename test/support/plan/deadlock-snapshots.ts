@@ -8,6 +8,7 @@ import { OLD, runningAt, snapshotOf, type WrittenSnapshot } from "./snapshot-bui
 export const ES = "Elasticsearch/shop/es";
 export const KB = "Kibana/shop/kb";
 export const NEW_ONE = "ConfigMap/shop/new";
+/** An `after` item: Elasticsearch in a range that includes its version in Git, but not its live one. */
 export const RANGE = `${long(ES)}@9.1 - 9.3`;
 
 export function settings(name: string, written: WrittenBody = {}): Manifest {
@@ -72,16 +73,16 @@ function snapshotWith(
 }
 
 /**
- * Kibana depends on a second Elasticsearch, which is also downgraded and has its own Kibana at
- * 9.0.0.
+ * A deadlock in which Kibana depends on a second Elasticsearch that is also downgraded. That one
+ * has its own Kibana, which runs 9.0.0 and has the given version in Git.
  */
 export function beside(other: string): WrittenSnapshot {
   return snapshotWith("Elasticsearch/shop/es2", { was: ["9.2.0", "9.0.0"], is: ["9.1.0", other] });
 }
 
 /**
- * Kibana depends on a second Kibana, which is upgraded with its own Elasticsearch, which depends on
- * the first.
+ * A deadlock in which Kibana depends on a second Kibana. The second one is upgraded together with a
+ * second Elasticsearch, which depends on the first Elasticsearch.
  */
 export function rising(): WrittenSnapshot {
   return snapshotWith("Kibana/shop/kb2", { was: ["9.0.0", "9.0.0"], is: ["9.2.0", "9.2.0"] });

@@ -26,7 +26,9 @@ export interface QueryResults {
   readonly live?: readonly JsonObject[];
   /** What a fresh read of a rollout finds, where it differs from the cache. */
   readonly fresh?: readonly JsonObject[];
-  /** The error code of a dry run, by the query's line (`ask preflight ConfigMap/shop/a`). */
+  /**
+   * The error code of each rejected dry run, keyed by its query (`ask preflight ConfigMap/shop/a`).
+   */
   readonly refuse?: Readonly<Record<string, string>>;
   readonly probe?: ProbeResult;
   readonly pods?: ListedPods;
@@ -36,7 +38,7 @@ export interface QueryResults {
   readonly otherStacks?: Snapshot["otherStacks"];
   /** The result of listing the whole cluster for an object's dependents. */
   readonly dependents?: FoundDependents;
-  /** The result from a target outside the cluster, with the version of the Secret that was used. */
+  /** The result of polling an external target, with the version of the Secret that was used. */
   readonly external?: Omit<ExternalStatus, "freshness">;
 }
 
@@ -48,7 +50,7 @@ export interface Decided {
   readonly lines: readonly string[];
 }
 
-/** The most planning rounds, as in a real pass. */
+/** The maximum number of planning rounds, as in a real pass. */
 const ROUNDS_MAX = 12;
 
 /** Plans, resolves the queries, and plans again until there are none: a pass without its writes. */
@@ -205,7 +207,10 @@ function dryRun(
   return { kind: "accepted", object: applyObject(live, query.body, snapshot.rules.manager) };
 }
 
-/** Plans a series of snapshots incrementally, and throws if a plan differs from a full one. */
+/**
+ * Returns a function that plans each snapshot incrementally, and throws if the plan differs from a
+ * full one.
+ */
 export function checkedPlanner(): (snapshot: Snapshot) => Plan {
   const planner = new Planner();
   let before: Snapshot | undefined;
@@ -222,7 +227,7 @@ export function checkedPlanner(): (snapshot: Snapshot) => Plan {
   };
 }
 
-/** The plan context with every object described, and none decided. */
+/** The plan context after every object is observed and before any is planned. */
 export function contextOf(snapshot: Snapshot) {
   const state = new PlanState(snapshot);
   Array.from(state.observe(snapshot, []));

@@ -10,11 +10,11 @@ export type DrawnEdge = readonly [dependent: string, target: string];
 export interface DrawnAfter {
   readonly annotations: JsonObject;
   readonly target: string;
-  /** It disables the edge that a reference would create. */
+  /** Whether the gate is `@none`, which disables the edge that a reference would create. */
   readonly isOff: boolean;
 }
 
-/** Returns `undefined` if the object gets no annotation. */
+/** A random `after` annotation for about 30 % of the objects, and `undefined` for the others. */
 export function drawAfter({ dice, members, namespace }: Scenario): DrawnAfter | undefined {
   if (!dice.chance(0.3)) return undefined;
   const [first, ...more] = [...members.keys()].filter((id) => id.includes(`/${namespace}/`));
@@ -26,7 +26,7 @@ export function drawAfter({ dice, members, namespace }: Scenario): DrawnAfter | 
   return { annotations, target, isOff: gate === "@none" };
 }
 
-/** The edges of one object by its annotation, its references and its namespace. */
+/** The expected edges of one object, from its annotation, its references and its namespace. */
 export function edgesOf(
   id: string,
   body: JsonObject,
@@ -40,7 +40,7 @@ export function edgesOf(
   return [...referred, ...named, `Namespace/${namespace}`].map((target) => [id, target]);
 }
 
-/** Kind and name of what its own fields refer to. */
+/** The kind and name of each object that the manifest refers to. */
 function referencesOf({ kind, spec, roleRef }: JsonObject): readonly (readonly [string, string])[] {
   const places = [
     ["Role.rbac.authorization.k8s.io", textAt(roleRef, "name")],

@@ -11,32 +11,35 @@ import type { GraphInput } from "../../../src/core/rollout/graph/input.ts";
 import { type Edge, type Graph, gateText } from "../../../src/core/rollout/graph/model/edge.ts";
 import type { GraphObject } from "../../../src/core/rollout/graph/model/object-set.ts";
 
-/** `Deployment.apps/shop/db` as an id. */
+/** Parses an id such as `Deployment.apps/shop/db`. Elastic kinds may omit their group. */
 export function idFrom(text: string): ObjectId {
   const id = parseObjectId(long(text));
   if (id === undefined) throw new Error(`no id: ${text}`);
   return id;
 }
 
-/** A JSON object written as YAML. */
+/** Parses YAML as a JSON object. */
 export function yaml(text: string): JsonObject {
   const value: unknown = parse(text);
   if (!isJsonObject(value)) throw new Error(`no object: ${text}`);
   return value;
 }
 
-/** What a test writes of a body; `after`, `annotations` and `labels` go where Kubernetes has them. */
+/**
+ * The optional parts of a test manifest. `after` is the value of the annotation
+ * `lockstep.dev/after`.
+ */
 export interface WrittenBody {
   readonly after?: string;
   readonly annotations?: Readonly<Record<string, Json>>;
   readonly labels?: Readonly<Record<string, string>>;
-  /** As YAML. */
+  /** The spec, as YAML. */
   readonly spec?: string;
-  /** Further members of the body, beside `spec`, as YAML. */
+  /** Other top-level fields, as YAML. */
   readonly rest?: string;
 }
 
-/** A manifest at `stack.yaml:1:1`. */
+/** A manifest with this object id, located at `stack.yaml:1:1`. */
 export function manifest(text: string, written: WrittenBody = {}): Manifest {
   const id = idFrom(text);
   const apiVersion = id.group === "" ? "v1" : `${id.group}/v1`;
@@ -53,7 +56,7 @@ export function manifest(text: string, written: WrittenBody = {}): Manifest {
   return { id, apiVersion, body, location: { file: "stack.yaml", line: 1, column: 1 } };
 }
 
-/** The same as an object whose references are read. */
+/** Like `manifest`, but returns a graph object. */
 export function graphObject(text: string, written: WrittenBody = {}): GraphObject {
   const { id, body } = manifest(text, written);
   return { id, body, where: "stack.yaml:1:1" };
@@ -63,7 +66,7 @@ export function graphOf(manifests: readonly Manifest[], input: Partial<GraphInpu
   return buildGraph({ manifests, associations: [], ...input });
 }
 
-/** `Kibana.kibana…/shop/kb → Elasticsearch.elasticsearch…/shop/es [lockstep] association:spec.elasticsearchRef`. */
+/** Formats an edge as `dependent → target [gate and non-default options] origin`. */
 export function briefEdge(edge: Edge): string {
   const marks = [
     gateText(edge.gate),
@@ -77,7 +80,7 @@ export function briefEdge(edge: Edge): string {
   return `${ends} [${marks.join(" ")}] ${edge.origin}`;
 }
 
-/** `Kibana/shop/kb` with Elastic's group for the kind: the reverse of `short`. */
+/** Adds the API group to the id of an Elastic kind, such as `Kibana/shop/kb`. */
 export function long(text: string): string {
   const [kind = "", ...rest] = text.split("/");
   const group = ELASTIC_GROUPS.get(kind);
@@ -99,7 +102,7 @@ const ELASTIC_GROUPS = new Map([
   ["AutoOpsAgentPolicy", "autoops"],
 ]);
 
-/** Elastic's groups repeat the kind; a table is easier to read without them. */
+/** Removes Elastic's API groups from a text. They repeat the kind and make tables hard to read. */
 export function short(text: string): string {
   return text.replaceAll(/\.[a-z]+\.k8s\.elastic\.co/g, "");
 }

@@ -23,7 +23,7 @@ export function planOf(...objects: readonly ObjectPlan[]): Plan {
   };
 }
 
-/** An object of tier 0 that is kept, `Ready`, applied at `NEW`. */
+/** The plan of a `Ready` object in tier 0 that was applied at `NEW` and needs no write. */
 export function objectPlan(id: string, written: Partial<ObjectPlan> = {}): ObjectPlan {
   return {
     ref: { id: idFrom(id), apiVersion: "v1" },
@@ -52,7 +52,7 @@ export function objectPlan(id: string, written: Partial<ObjectPlan> = {}): Objec
   };
 }
 
-/** A change of a live object to a desired object with the hash `hash`. */
+/** A step that updates a live object. Its desired hash is the string `hash`. */
 export function writeStep(id: string, written: Partial<WriteStep> = {}): WriteStep {
   const { name, namespace, kind } = idFrom(id);
   const live = {
@@ -90,7 +90,7 @@ export function blockerOf(to: string, written: Partial<Blocker> = {}): Blocker {
   };
 }
 
-/** `/data/x` of an object, changed from `1` to `9` with kubectl. */
+/** Drift of `/data/x`, which kubectl changed from `1` to `9`. */
 export function driftOf(id: string, written: Partial<Drift> = {}): Drift {
   return {
     id: idFrom(id),
@@ -107,7 +107,7 @@ export function driftOf(id: string, written: Partial<Drift> = {}): Drift {
   };
 }
 
-/** The first pass of the stack `shop`, which wrote nothing. */
+/** The result of a first pass of the stack `shop`, without writes. */
 export function passRecord(plan: Plan, written: Partial<PassResult> = {}): PassResult {
   return {
     plan,
@@ -126,7 +126,7 @@ export function passRecord(plan: Plan, written: Partial<PassResult> = {}): PassR
   };
 }
 
-/** Results by id. */
+/** Converts a record keyed by object id to a map keyed by object key. */
 export function resultsOf<Result extends StepResult>(
   written: Readonly<Record<string, Result>>,
 ): ReadonlyMap<ObjectKey, Result> {

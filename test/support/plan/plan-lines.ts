@@ -13,8 +13,8 @@ export function planLines(plan: Plan): readonly string[] {
 }
 
 /**
- * `ask dry-run ConfigMap/shop/a`. A change's preflight is labelled differently from a dry run for
- * drift.
+ * Formats a query as `ask <type> <id>`. The type is `preflight` for the dry run of a change, and
+ * `dry-run` for a drift check.
  */
 export function briefQuery(query: Query): string {
   const id = short(objectKey(query.ref.id));
@@ -24,8 +24,9 @@ export function briefQuery(query: Query): string {
 }
 
 /**
- * `apply ConfigMap/shop/a change [ApplyingChanges]`, `hold Kibana/shop/kb: Elasticsearch/shop/es VersionBehind
- * 8.19.2<9.1.0 [DelayingChanges]`; drifts as `changed /data/x by kubectl reverted`.
+ * Formats an object's plan as `<action> <id>: <detail> + <detail> [<phase>]`. A detail is a blocker
+ * (`<target> <reason> have<want`), an error (`refused <code>`), a condition type, or drift
+ * (`<class> <path> by <manager> <action>`). `unsettled` means that drift is unknown.
  */
 function briefObject(plan: ObjectPlan): string {
   const reasons = [

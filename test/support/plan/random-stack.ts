@@ -49,12 +49,15 @@ const REFUSAL = { code: "invalid", message: "rejected", retry: "after-change" } 
 
 type Outcome = StepResult & { readonly object?: JsonObject };
 
-/** A small stack with the features that the simulation lacks: hooks, waves, restarts, modes, skips, autoscalers and siblings. */
+/**
+ * A small stack with the features that the simulation lacks: hooks, waves, restarts, modes, skips,
+ * autoscalers and other stacks.
+ */
 export class RandomStack {
   readonly #dice: Random;
   readonly #git = new Map<string, Manifest>();
   readonly #live = new Map<ObjectKey, JsonObject>();
-  /** Changed in place, like that of a real sibling. */
+  /** The rollout statuses of the other stack. The map is mutated in place, as in the agent. */
   readonly #siblingReadings = new Map<ObjectKey, RolloutStatus>();
   readonly #commits: DesiredState[] = [];
   readonly #hasWaves: boolean;

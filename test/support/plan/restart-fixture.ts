@@ -29,7 +29,7 @@ export function secret(
   };
 }
 
-/** A pod whose one container reads all of the sources as its environment. */
+/** A pod spec whose container has these `envFrom` sources. */
 export function podWithEnv(...sources: readonly JsonObject[]): JsonObject {
   return { containers: [{ name: "web", image: "web:1.0.0", envFrom: sources }] };
 }
@@ -39,8 +39,8 @@ export function fromSecret(name: string, more: JsonObject = {}): JsonObject {
 }
 
 /**
- * A stack that is in sync with the manifests. The objects in `made` are not in Git, and are created
- * first.
+ * Opens a stack and syncs the manifests. The objects of the second list are created first, outside
+ * Git.
  */
 export async function openInSync(
   manifests: readonly JsonObject[],

@@ -8,7 +8,7 @@ import { patchAsX } from "../ownership/protected-fields.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
 import { untilSeen } from "../stack/until-seen.ts";
 
-/** The ConfigMap that is skipped, and as the next commit wants it. */
+/** The ConfigMap that the tests skip. */
 export const SKY = settings("sky", { colour: "blue" });
 const SEA = settings("sea", { colour: "green" });
 export const GREY = settings("sky", { colour: "grey" });
@@ -32,8 +32,8 @@ export async function colourOf(stack: TestStack): Promise<string | undefined> {
 }
 
 /**
- * One user labels the ConfigMap and another changes its colour. Waits until the agent's watch has
- * seen both.
+ * Sets the skip label as one user and changes the colour as another. Waits until the agent's watch
+ * has seen both.
  */
 export async function skipAndPaint(stack: TestStack, ...marks: readonly string[]): Promise<void> {
   await label(skyIn(stack), ...(marks.length === 0 ? [`${SKIP}=true`] : marks));
@@ -41,7 +41,7 @@ export async function skipAndPaint(stack: TestStack, ...marks: readonly string[]
   await untilSeen(stack, skyIn(stack));
 }
 
-/** An RFC 3339 time with whole seconds. */
+/** The time `seconds` from now, in RFC 3339 format. */
 export function inSeconds(seconds: number): string {
   return `${new Date(Date.now() + seconds * 1000).toISOString().slice(0, 19)}Z`;
 }

@@ -21,7 +21,7 @@ import type { RolloutStatus } from "../../../src/core/rollout/rollout-status.ts"
 import { applyObject, withStatus } from "../agent/server-side-apply.ts";
 import { idFrom } from "./graph-builders.ts";
 
-/** The previously applied commit, and the active one. */
+/** The previously applied commit. `NEW` is the active one. */
 export const OLD = "1".repeat(40);
 export const NEW = "2".repeat(40);
 
@@ -65,7 +65,7 @@ const RULES: StackRules = {
   prune: { isEnabled: true, objectsMax: 10, percentMax: 20, unprotected: new Set() },
 };
 
-/** The stack `shop`, enforced, without preflight. */
+/** The rules of the stack `shop`: mode enforce, no preflight. */
 export function rulesOf(more: Partial<StackRules> = {}): StackRules {
   return { ...RULES, ...more };
 }
@@ -75,15 +75,15 @@ export interface WrittenSnapshot {
   readonly git: readonly Manifest[];
   /** The manifests at `OLD`. If omitted, that commit has not been read yet. */
   readonly before?: readonly Manifest[] | "lost" | "unreachable";
-  /** What the cache shows. */
+  /** The live objects in the cache. */
   readonly live?: readonly JsonObject[];
-  /** Ids of live objects that were read freshly. */
+  /** Ids of the live objects that this pass read from the API server. */
   readonly fresh?: readonly string[];
   /** Ids that a GET of this pass did not find. */
   readonly absent?: readonly string[];
-  /** Jobs as they were when they were deleted. */
+  /** The last state of deleted Jobs. */
   readonly gone?: readonly JsonObject[];
-  /** Other observations from the cache. */
+  /** Other observations in the cache, by id. */
   readonly seen?: Readonly<Record<string, Observation>>;
   readonly rules?: Partial<StackRules>;
   readonly history?: ReadonlyMap<ObjectKey, ObjectHistory>;
@@ -93,7 +93,7 @@ export interface WrittenSnapshot {
   readonly unparsed?: readonly string[];
   /** Live autoscalers, managed or not. */
   readonly autoscalers?: readonly JsonObject[];
-  /** By namespace: why its autoscalers cannot be listed. */
+  /** The error of each namespace whose autoscalers cannot be listed. */
   readonly unlistedAutoscalers?: Readonly<Record<string, string>>;
   readonly otherStacks?: readonly OtherStack[];
   /** When the other stacks were last checked for each object, in an earlier pass. */
@@ -103,7 +103,10 @@ export interface WrittenSnapshot {
   readonly isSuspended?: boolean;
 }
 
-/** Builds a snapshot. Objects that are not in `live`, `absent` or `seen` have not been observed. */
+/**
+ * Builds a snapshot. An object that the options do not list as live, absent or observed is
+ * unobserved.
+ */
 export function snapshotOf(written: WrittenSnapshot): Snapshot {
   const rules = rulesOf(written.rules);
   const live = written.live ?? [];
@@ -171,7 +174,7 @@ function besidesOf(
   };
 }
 
-/** A revision with its graph, in the given order. */
+/** The desired state of a revision. The manifests keep their order. */
 export function desiredOf(manifests: readonly Manifest[], revision = NEW): DesiredState {
   return {
     revision,
@@ -189,7 +192,10 @@ export function historyOf(
   );
 }
 
-/** The live object as our own apply left it, on top of what was there. */
+/**
+ * The live object after Lockstep applied the manifest at `revision`. `onto` is the live object
+ * before the apply.
+ */
 export function appliedAt(
   manifest: Manifest,
   revision = OLD,
@@ -200,7 +206,7 @@ export function appliedAt(
   return applyObject(written.onto, body, rules.manager);
 }
 
-/** An Elastic object as applied, whose operator reports a version, green and observed. */
+/** An applied Elastic object whose status is green, up to date and reports `version`. */
 export function runningAt(manifest: Manifest, revision: string, version: string): JsonObject {
   const live = appliedAt(manifest, revision);
   return withStatus(live, { observedGeneration: 1, health: "green", version });

@@ -10,7 +10,7 @@ export function findChangedKeys(before: Snapshot, after: Snapshot): ReadonlySet<
   const keys = keyedParts(after).flatMap((part, index) =>
     findDifferentKeys(known[index] ?? new Map<string, unknown>(), part),
   );
-  // No object can have read a manifest of the commit that is only now becoming active.
+  // Skips the manifests of the newly active commit, because no object has read them yet.
   const read = keys.filter((key) => !key.endsWith(`\n${after.desired.revision}`));
   return new Set(read.map((key) => keyFrom(subjectOf(key) ?? key)));
 }

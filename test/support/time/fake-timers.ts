@@ -2,7 +2,7 @@ import type { Timers } from "../../../simulator/src/controllers/runtime/timers.t
 
 /** Timers that fire only when a test advances them. */
 export interface FakeTimers extends Timers {
-  /** Runs what is due within the next `ms`, in order. */
+  /** Advances by `ms` and runs the timers that become due, in order. */
   pass(ms: number): void;
 }
 
@@ -14,7 +14,7 @@ interface Waiting {
 
 const RUNS_MAX = 100_000;
 
-/** Starts at the beginning of 2026. */
+/** Creates timers whose clock starts at 2026-01-01T00:00:00Z. */
 export function fakeTimers(): FakeTimers {
   let now = Date.UTC(2026, 0, 1);
   let count = 0;
@@ -49,7 +49,7 @@ export function fakeTimers(): FakeTimers {
         next.run();
       }
       throw new Error(
-        `more than ${RUNS_MAX} timers ran within ${ms} ms: something turns in circles`,
+        `more than ${RUNS_MAX} timers ran within ${ms} ms: a timer keeps rescheduling itself`,
       );
     },
   };

@@ -1,6 +1,6 @@
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 
-/** The machine's clock, for tests against real parts. */
+/** The system clock, for tests against real servers. */
 export const realClock: ClockPort = {
   now: () => Date.now(),
   after(delayMs, callback) {

@@ -1,7 +1,7 @@
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { LogPort } from "../../../src/ports/log-port.ts";
 
-/** The real time, for tests on real servers. */
+/** The system clock, for tests against real servers. */
 export const SYSTEM_CLOCK: ClockPort = {
   now: () => Date.now(),
   after: (delayMs, callback) => {

@@ -8,6 +8,7 @@ import { indexByKind } from "../../../../src/core/rollout/health-rule.ts";
 import { assessState, parseState, readStates } from "../../../support/rollout/health-states.ts";
 import { briefVerdict, readingOf } from "../../../support/rollout/rollout-builders.ts";
 
+/** Fixtures of object states, each labelled `ready`, `waiting` or `failed`. */
 const STATES = readStates("catalogue");
 const ENTRIES = CATALOGUE.flatMap(({ health = [] }) => health);
 
@@ -31,9 +32,12 @@ test("no kind has two health entries", () => {
   expect(kinds).toEqual([...new Set(kinds)]);
 });
 
-test.each(STATES.map((state) => [state.title, state] as const))("%s", (_title, state) => {
-  expect(assessState(state)).toBe(state.label);
-});
+test.each(STATES.map((state) => [state.title, state] as const))(
+  "the catalogue assesses the fixture %s as labelled",
+  (_title, state) => {
+    expect(assessState(state)).toBe(state.label);
+  },
+);
 
 test.each(CATALOGUE.filter(({ health }) => health !== undefined))(
   "$name has ready, waiting and failed fixtures",
@@ -57,6 +61,7 @@ test("every result that a rule can give has a fixture", () => {
   expect(results.filter((each) => !tested.has(each))).toEqual([]);
 });
 
+// A state is written as `| <Type>=<Status>:<Reason> … | <other status fields>`.
 test.each([
   [
     "Rollout.argoproj.io",
@@ -73,7 +78,7 @@ test.each([
     `| | parents: [{}, {conditions: [{type: Accepted, status: "False", reason: UnsupportedValue, message: why}]}]`,
     "failed: status.parents[1].Accepted is False: UnsupportedValue: why",
   ],
-])("the message for a %s quotes the fields that decide", (kind, line, expected) => {
+])("the message for a %s quotes the fields that determine its health", (kind, line, expected) => {
   expect(briefVerdict(assessHealth(readingOf(parseState(kind, line).object)))).toBe(expected);
 });
 
@@ -114,21 +119,26 @@ test.each([
 describe("a stack's health rule for a catalogue kind", () => {
   const kind = "Rollout.argoproj.io";
   test.each([
-    ["ready replaces the entry", [{ kind, ready: "status.up" }], "phase: Degraded, up: true", "ok"],
     [
-      "failed adds to it",
+      "ready replaces the catalogue entry",
+      [{ kind, ready: "status.up" }],
+      "phase: Degraded, up: true",
+      "ok",
+    ],
+    [
+      "failed adds a failure condition to the entry",
       [{ kind, failed: "status.down" }],
       "phase: Healthy, down: true",
       "failed",
     ],
     [
-      "failed leaves the rest in place",
+      "failed keeps the entry's own failure conditions",
       [{ kind, failed: "status.down" }],
       "phase: Degraded",
       "failed",
     ],
     [
-      "progressing adds to it",
+      "progressing adds a waiting condition to the entry",
       [{ kind, progressing: "status.busy" }],
       "phase: Healthy, busy: true",
       "waiting",
@@ -165,7 +175,7 @@ describe("a stack's health rule for a catalogue kind", () => {
     ],
     ["a pattern covers a group", [{ kind: "*.argoproj.io", ready: "true" }], "phase: Paused", "ok"],
     [
-      "a pattern matches whole labels",
+      "a pattern matches only whole DNS labels",
       [{ kind: "*.proj.io", ready: "true" }],
       "phase: Paused",
       "waiting",

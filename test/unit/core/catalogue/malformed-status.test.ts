@@ -17,7 +17,7 @@ function malform(value: Json): readonly Json[] {
 }
 
 test.each(["catalogue", "conventions"])(
-  "no unhealthy state of the %s becomes ready when a part of its status is malformed",
+  "no unhealthy fixture in %s becomes ready when a part of its status is malformed",
   (name) => {
     const states = readStates(name)
       .filter(
@@ -36,6 +36,7 @@ test.each(["catalogue", "conventions"])(
   },
 );
 
+// Each row is `<expected health> | <conditions> | <other status fields>`.
 test.each([
   "waiting | | status: active, specStatus: [Invalid]",
   "waiting | | status: active, specStatus: {spec: Invalid}",

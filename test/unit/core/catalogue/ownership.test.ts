@@ -5,6 +5,8 @@ import { parseKind } from "../../../../src/core/model/object/object-id.ts";
 import { ownershipRules } from "../../../support/drift/drift-finding.ts";
 import { parseTable } from "../../../support/runner/parse-table.ts";
 
+// Columns: manager, permission, path, kind. `add` allows only a field that Git does not set.
+// `change` also allows one that Git sets.
 test.each(
   parseTable(`
   mariadb-operator | change | /spec/galera/primary/podIndex | MariaDB.k8s.mariadb.com

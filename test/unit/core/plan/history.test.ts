@@ -59,16 +59,19 @@ describe("the backoff of a rejected write", () => {
     { retry: "after-change", before: 5, seconds: 600 },
     { retry: "never", before: 0, seconds: 600 },
     { retry: "never", before: 3, seconds: 600 },
-  ])("$retry after $before rejections: $seconds s", ({ retry, before, seconds }) => {
-    const refusal = refusalOf(retry);
-    const known = before === 0 ? undefined : refusedAt(before);
-    expect(learnt({ kind: "refused", error: refusal }, { refused: known })?.refused).toEqual({
-      desiredHash: "hash",
-      error: refusal,
-      attempts: before + 1,
-      retryAtMs: NOW_MS + seconds * 1_000,
-    });
-  });
+  ])(
+    "an error with retry $retry after $before rejections waits $seconds s",
+    ({ retry, before, seconds }) => {
+      const refusal = refusalOf(retry);
+      const known = before === 0 ? undefined : refusedAt(before);
+      expect(learnt({ kind: "refused", error: refusal }, { refused: known })?.refused).toEqual({
+        desiredHash: "hash",
+        error: refusal,
+        attempts: before + 1,
+        retryAtMs: NOW_MS + seconds * 1_000,
+      });
+    },
+  );
 
   test("starts again when the desired object changes", () => {
     const refused = refusedAt(5, "another");
@@ -89,7 +92,7 @@ describe("the backoff of a rejected dry run", () => {
     return learnOutcomes(plan, new Map(), snapshot).get(keyFrom(ID))?.refused;
   }
 
-  test("starts like that of a rejected write", () => {
+  test("starts at the same delay as for a rejected write", () => {
     expect(learntFrom({}, preflight)).toMatchObject({ attempts: 1, retryAtMs: NOW_MS + 30_000 });
   });
 
@@ -101,7 +104,7 @@ describe("the backoff of a rejected dry run", () => {
     });
   });
 
-  test("does not move without a new dry run", () => {
+  test("does not grow without a new dry run", () => {
     const before = { preflight, refused: refusedAt(1) };
     expect(learntFrom(before, preflight)).toEqual(refusedAt(1));
   });
@@ -114,7 +117,7 @@ describe("the backoff of a rejected dry run", () => {
 describe("the history after a write", () => {
   const object = appliedAt(a, NEW);
 
-  test("written: our owned values count as verified, and the error is cleared", () => {
+  test("after a successful write, the owned values count as verified and the error is cleared", () => {
     const before = { refused: refusedAt(3), progress: { fingerprint: "f", sinceMs: 1 } };
     expect(learnt({ kind: "written", object }, before)).toMatchObject({
       verified: { desiredHash: "hash" },
@@ -129,7 +132,7 @@ describe("the history after a write", () => {
     { result: { kind: "conflict" }, conflictCount: 3 },
     { result: { kind: "skipped" }, conflictCount: 2 },
   ])(
-    "$result.kind: the observations are kept, and only a conflict is counted",
+    "after the result $result.kind, the observations are kept, and only a conflict is counted",
     ({ result, conflictCount: lostRaces }) => {
       const before: Partial<ObjectHistory> = {
         uid: "u",

@@ -33,7 +33,7 @@ const a = manifest(ID, { rest: "data: {x: '1'}" });
 const a2 = manifest(ID, { rest: "data: {x: '2'}" });
 const live = appliedAt(a, NEW);
 
-/** The snapshot of an object at rest, after one pass. */
+/** The snapshot of a converged object after one pass. */
 function restedSnapshot(object: JsonObject): Snapshot {
   const first = decide(snapshotOf({ git: [a], live: [object] }));
   const snapshot = {
@@ -72,8 +72,8 @@ function withLive(snapshot: Snapshot, object: JsonObject): Snapshot {
   };
 }
 
-describe("an object at rest", () => {
-  test("keeps its plan while nothing that it read changes", () => {
+describe("a converged object", () => {
+  test("keeps its plan while its inputs are unchanged", () => {
     const snapshot = restedSnapshot(live);
     const planner = new Planner();
     const { objects } = planWith(planner, snapshot, "all");
@@ -122,7 +122,7 @@ describe("an object at rest", () => {
     const changed = change(snapshot);
     const plan = planWith(planner, changed, findChangedKeys(snapshot, changed));
     expect(plan).toEqual(planPass(changed));
-    // No memo can know a clone.
+    // A clone shares no object identity with the original, so no memoized result applies.
     expect(planLines(plan)).toEqual(planLines(planPass(cloned(changed))));
   });
 });
@@ -131,12 +131,12 @@ function edited(): JsonObject {
   return editObject(live, "kubectl-edit", yaml("data: {x: '9'}"));
 }
 
-/** The digest is a function, which cannot be cloned. */
+/** A deep copy with empty memos. The digest function cannot be cloned, so it is shared. */
 function cloned({ digest, ...snapshot }: Snapshot): Snapshot {
   return { ...structuredClone(snapshot), digest, memos: new Memos() };
 }
 
-/** Notes which objects the planner looks up. */
+/** A map that records which keys are looked up. */
 class WatchedMap<Value> extends Map<ObjectKey, Value> {
   readonly lookups = new Set<string>();
 
@@ -177,7 +177,7 @@ describe("in a larger stack", () => {
     return { planner, snapshot, observations };
   }
 
-  test("an event replans neither objects at rest nor held ones", () => {
+  test("an event replans neither converged nor held objects", () => {
     const { planner, snapshot, observations } = settle();
     observations.set(keyFrom(ID), { kind: "present", object: edited() });
     const plan = planWith(
@@ -189,7 +189,7 @@ describe("in a larger stack", () => {
     expect(plan.queries.map(({ type: ask }) => ask)).toEqual(["dry-run"]);
   });
 
-  test("a commit skips unchanged objects at rest, and needs no checkout of the previous one", () => {
+  test("a commit skips unchanged converged objects, and needs no checkout of the previous commit", () => {
     const { planner, snapshot, observations } = settle();
     const next = { ...snapshot, desired: desiredOf([a2, held, ...others], OLD) };
     const plan = planWith(planner, next, new Set());

@@ -7,7 +7,7 @@ import { manifest } from "../../../support/plan/graph-builders.ts";
 import { appliedAt, keyFrom, snapshotOf } from "../../../support/plan/snapshot-builder.ts";
 import { endpointOf, workload } from "../../../support/rollout/rollout-builders.ts";
 
-/** A copy that counts the reads of one member. */
+/** A copy of the object that counts the reads of one field. */
 function counting(object: JsonObject, member: string): { object: JsonObject; count: () => number } {
   let looks = 0;
   const counted = Object.defineProperty({ ...object }, member, {

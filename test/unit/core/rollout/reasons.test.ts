@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { reasonInfo } from "../../../../src/core/rollout/reasons.ts";
 
 test.each(["FromALaterRelease", "constructor", ""])(
-  "the unknown code %j is waited for, fails no preview and is not public",
+  "the unknown reason code %j has a generic message, fails no preview and never becomes Stalled",
   (code) => {
     const { message, ...classes } = reasonInfo(code);
     expect(classes).toEqual({ endsBy: "unknown", failsPreview: "never", becomesStalled: false });

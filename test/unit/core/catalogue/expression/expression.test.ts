@@ -20,7 +20,7 @@ status:
   conditions: [{ type: Ready, status: "True" }, { type: a.b/c, status: "False" }]
 `);
 
-/** `true`, `false`, `unknown`, or the parse error. */
+/** Returns `true`, `false`, `unknown`, or the parse error. */
 function evaluated(text: string): string {
   const parsed = parseExpression(text);
   return parsed.ok ? evaluateExpression(parsed.value, BODY) : parsed.what;
@@ -49,7 +49,7 @@ describe("evaluateExpression", () => {
     ["exists(status.hosts[2])", "false"],
     ["!exists(status.error)", "true"],
     ["exists(status.nothing)", "false"],
-  ])("%s: %s", (text, expected) => {
+  ])("%s evaluates to %s", (text, expected) => {
     expect(evaluated(text)).toBe(expected);
   });
 
@@ -68,7 +68,7 @@ describe("evaluateExpression", () => {
     ["status.hosts == status.hosts", "unknown"],
     ["status.phase", "unknown"],
     ["status.phase.inner.more == 1", "unknown"],
-    // One side may decide the result.
+    // One operand can determine the result even if the other is unknown.
     [`status.error == "x" && status.paused`, "false"],
     [`status.error == "x" || status.ready`, "true"],
     [`status.error == "x" && status.ready`, "unknown"],
@@ -77,7 +77,7 @@ describe("evaluateExpression", () => {
     ["exists(constructor)", "false"],
     ["exists(status.hosts.length)", "false"],
     ["exists(__proto__.toString)", "false"],
-  ])("%s: %s", (text, expected) => {
+  ])("three-valued logic: %s evaluates to %s", (text, expected) => {
     expect(evaluated(text)).toBe(expected);
   });
 
@@ -87,7 +87,7 @@ describe("evaluateExpression", () => {
     [`!status.phase == "Ready" || status.paused`, "false"],
     ["!!status.ready", "true"],
     ["  ( status . ready )  ", "true"],
-  ])("%s: %s", (text, expected) => {
+  ])("precedence and spacing: %s evaluates to %s", (text, expected) => {
     expect(evaluated(text)).toBe(expected);
   });
 });
@@ -123,7 +123,7 @@ describe("parseExpression errors", () => {
     [`${"!".repeat(17)}status.a`, "is nested too deeply at character 18"],
     [`${"(".repeat(17)}status.a${")".repeat(17)}`, "is nested too deeply at character 18"],
     [`status.${"a".repeat(1000)}`, "is longer than 1000 characters"],
-  ])("%s: %s", (text, expected) => {
+  ])("the expression %j %s", (text, expected) => {
     expect(evaluated(text)).toBe(expected);
   });
 
@@ -156,11 +156,11 @@ describe("describeFields", () => {
       "exists(status.hosts) || exists(spec)",
       "status.hosts is a list of length 2, spec is an object",
     ],
-    // A string outside the status may be a password.
+    // Strings outside the status are not quoted, because they may be passwords.
     [`spec.user == "hunter2"`, "spec.user is a string"],
     ["!(status.a || status.a)", "status.a is missing"],
     ["true", ""],
-  ])("%s: %s", (text, expected) => {
+  ])("for %s the description is %j", (text, expected) => {
     const parsed = parseExpression(text);
     expect(parsed.ok && describeFields(parsed.value, BODY)).toBe(expected);
   });

@@ -10,7 +10,7 @@ describe("base64Of", () => {
     ["foob", "Zm9vYg=="],
     ["é€😀", "w6nigqzwn5iA"],
     ["\u{D800}", "77+9"],
-  ])("%j → %s", (text, want) => {
+  ])("encodes %j as %s", (text, want) => {
     expect(base64Of(text)).toBe(want);
   });
 });

@@ -59,7 +59,7 @@ test.each<[string, Json]>([
   [FILE, `{"auths":{"registry.example":{"auth":"${X}"}}}`],
   ["/metadata/annotations/copy", JSON.stringify({ env: [{ name: "TOKEN", value: X }] })],
   ["/metadata/annotations/copy", `{"env":[{"name":"TOKEN","value":"${X}… (cut, 2000 bytes)`],
-])("the credential at %s in %j is withheld, and masking again changes nothing", (path, value) => {
+])("the credential at %s in %j is masked, and masking again changes nothing", (path, value) => {
   const masked = maskValue(path, value);
   expect(JSON.stringify(masked)).not.toContain(X);
   expect(maskValue(path, masked)).toEqual(masked);

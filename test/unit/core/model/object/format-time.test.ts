@@ -8,11 +8,11 @@ describe("formatTime", () => {
     [951_782_399_999, "2000-02-28T23:59:59Z"],
     [951_782_400_000, "2000-02-29T00:00:00Z"],
     [253_402_300_799_000, "9999-12-31T23:59:59Z"],
-  ])("%d → %s", (epochMs, text) => {
+  ])("formats %d ms as %s", (epochMs, text) => {
     expect(formatTime(epochMs)).toBe(text);
   });
 
-  test("is read back as the same second", () => {
+  test("parseTime reads the result back as the same second", () => {
     assert(
       property(integer({ min: 0, max: 253_402_300_799 }), (seconds) => {
         expect(parseTime(formatTime(seconds * 1000))).toBe(seconds * 1000);

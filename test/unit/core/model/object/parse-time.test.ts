@@ -18,7 +18,7 @@ test.each([
 test.each([
   ["2030-01-31t18:00:00z", "2030-01-31T18:00:00Z"],
   ["2016-12-31T23:59:60Z", "2017-01-01T00:00:00Z"],
-])("%s is %s", (text, time) => {
+])("parses %s as %s", (text, time) => {
   expect(parseTime(text)).toBe(Date.parse(time));
 });
 

@@ -24,7 +24,7 @@ test.each([
   ["cluster.b.example/system:db", "Cluster.b.example"],
   ["Cluster/db", "one of Cluster.a.example, Cluster.b.example"],
   ["deploy.batch/web", undefined],
-])("%s means %s", (typed, expected) => {
+])("%s resolves to %s", (typed, expected) => {
   const found = findResource(parseTypedId(typed), SERVED);
   expect(found.ok ? found.value && kindKey(found.value) : found.problems[0].expected).toBe(
     expected,

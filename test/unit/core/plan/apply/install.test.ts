@@ -26,14 +26,15 @@ const boats = manifest(BOATS, {
   spec: "{group: sea.example, names: {kind: Boat}, versions: [{name: v1, served: true}]}",
 });
 const boat = manifest("Boat.sea.example/shop/b");
-/** Waits for an object outside the stack. */
+/** A ConfigMap that waits for an object outside the stack. */
 const late = manifest("ConfigMap/shop/late", { after: "ConfigMap/shop/other@exists" });
 const OTHER = { "ConfigMap/shop/other": { kind: "absent" } } as const;
 const on = { isPreflighted: true } as const;
 
-/** After a restart, the converged Namespace costs one dry run. */
+/** The drift check of the converged Namespace, which has no history yet. */
 const seen = ["ask dry-run Namespace/shop"];
 
+/** A snapshot with its expected queries and plan lines, in the format of `planLines`. */
 interface Row {
   readonly title: string;
   readonly snapshot: WrittenSnapshot;

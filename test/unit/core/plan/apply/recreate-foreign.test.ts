@@ -18,7 +18,7 @@ const ALLOWED = { "lockstep.dev/recreate": "allowed" };
 const PREFLIGHT = `ask preflight ${ID}`;
 const DRY_RUN = `ask dry-run ${ID}`;
 
-/** Git changes an immutable field, and another client has labelled or replaced the live object. */
+/** Plans a change of an immutable field, after another client has labelled the live object. */
 function change(annotations: Readonly<Record<string, string>>, answers: QueryResults): Decided {
   const before = manifest(ID, { annotations, spec: "{tag: '1'}" });
   const after = manifest(ID, { annotations, spec: "{tag: '2'}" });
@@ -84,7 +84,7 @@ describe("an object that Lockstep deleted to recreate it", () => {
   const after = manifest(ID, { annotations: ALLOWED, spec: "{tag: '2'}" });
   const git = { git: [after], before: [before] };
 
-  /** The object after the delete, held by a finalizer. */
+  /** The object after the delete request, while a finalizer holds it. */
   function going(): JsonObject {
     const live = appliedAt(before, OLD);
     const deletionTimestamp = "2026-01-01T00:00:00Z";

@@ -62,7 +62,7 @@ function snapshot(history?: ReadonlyMap<ObjectKey, ObjectHistory>, nowMs = NOW_M
   });
 }
 
-/** A pass at the retry time. */
+/** Plans a pass at the retry time in the history. */
 function next(history?: ReadonlyMap<ObjectKey, ObjectHistory>, probe?: ProbeResult): Decided {
   const nowMs = history?.get(keyFrom(SERVICE))?.refused?.retryAtMs ?? NOW_MS;
   return decide(snapshot(history, nowMs), { refuse: REFUSES, ...(probe && { probe }) });

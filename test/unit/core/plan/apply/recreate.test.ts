@@ -20,7 +20,7 @@ const before = manifest(ID, { annotations: RECREATE, spec: "{tag: '1'}" });
 const after = manifest(ID, { annotations: RECREATE, spec: "{tag: '2'}" });
 const PREFLIGHT = `ask preflight ${ID}`;
 
-/** The changed Job, whose update fails on an immutable field. */
+/** Plans a change of the Job whose dry run fails on an immutable field. */
 function change(probe?: ProbeResult): Decided {
   const snapshot = snapshotOf({
     git: [after],
@@ -93,7 +93,7 @@ interface Row {
   readonly live?: JsonObject;
   readonly code?: string;
   readonly neverRecreate?: readonly RecreateEntry[];
-  /** The expected action, phase and error code. `says` is a part of the expected message. */
+  /** The expected action, phase and error code, separated by spaces. */
   readonly is: string;
   readonly says?: string;
 }
@@ -122,58 +122,58 @@ function refusedChange(row: Row): { readonly brief: string; readonly says: strin
 describe("a change that the API server rejects", () => {
   test.each<Row>([
     {
-      title: "with the recreate annotation",
+      title: "leads to a recreate with the recreate annotation",
       annotations: RECREATE,
       is: "recreate ApplyingChanges",
     },
-    { title: "without the recreate annotation", is: "hold Stalled immutable", says: HELP },
+    { title: "is held without the recreate annotation", is: "hold Stalled immutable", says: HELP },
     {
-      title: "with an invalid recreate annotation",
+      title: "is held with an invalid recreate annotation",
       annotations: { "lockstep.dev/recreate": "true" },
       is: "hold Stalled refused-component",
       says: 'metadata.annotations["lockstep.dev/recreate"] is "true"; expected allowed, or none',
     },
     {
-      title: "for another reason",
+      title: "is held despite the annotation if it is rejected as invalid",
       annotations: RECREATE,
       code: "invalid",
       is: "hold Stalled invalid",
     },
     {
-      title: "with the annotation, but rejected for another reason",
+      title: "is held despite the annotation if it is rejected as forbidden",
       annotations: RECREATE,
       code: "forbidden",
       is: "hold Stalled forbidden",
     },
     ...["PersistentVolumeClaim/shop/x", "PersistentVolume/x", "Namespace/x"].map((id) => ({
-      title: `with leave, of ${id}`,
+      title: `is held despite the annotation for ${id}`,
       id,
       annotations: RECREATE,
       is: "hold Stalled immutable",
       says: `${NEVER}deleting a ${id.split("/")[0]} also deletes other objects or data`,
     })),
     {
-      title: "with the annotation, on a CRD",
+      title: "is held despite the annotation for a CRD",
       id: "CustomResourceDefinition.apiextensions.k8s.io/things.example.com",
       annotations: RECREATE,
       is: "hold Stalled immutable",
       says: `${NEVER}deleting a CustomResourceDefinition also deletes other objects or data`,
     },
     {
-      title: "with the annotation, on an object that Git protects",
+      title: "is held despite the annotation for an object that Git protects",
       annotations: { ...RECREATE, "lockstep.dev/prune": "disabled" },
       is: "hold Stalled immutable",
       says: `${NEVER}annotation lockstep.dev/prune protects it from deletion`,
     },
     {
-      title: "with the annotation, on an object with a live protection",
+      title: "is held despite the annotation for an object with a live protection",
       annotations: RECREATE,
       live: { metadata: { annotations: { "lockstep.dev/prune": "disabled" } } },
       is: "hold Stalled immutable",
       says: `${NEVER}annotation lockstep.dev/prune protects it from deletion`,
     },
     {
-      title: "with the annotation, on a StatefulSet that deletes its claims",
+      title: "is held despite the annotation for a StatefulSet that deletes its claims",
       id: "StatefulSet.apps/shop/x",
       annotations: RECREATE,
       more: ", persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}",
@@ -181,27 +181,28 @@ describe("a change that the API server rejects", () => {
       says: `${NEVER}its PersistentVolumeClaims would be deleted too`,
     },
     {
-      title: "with the annotation, on an Elasticsearch that deletes its claims by default",
+      title:
+        "is held despite the annotation for an Elasticsearch that deletes its claims by default",
       id: "Elasticsearch/shop/x",
       annotations: RECREATE,
       is: "hold Stalled immutable",
       says: `${NEVER}its PersistentVolumeClaims would be deleted too (spec.volumeClaimDeletePolicy is not DeleteOnScaledownOnly)`,
     },
     {
-      title: "with the annotation, on an Elasticsearch that keeps its claims",
+      title: "leads to a recreate for an Elasticsearch that keeps its claims",
       id: "Elasticsearch/shop/x",
       annotations: RECREATE,
       more: ", volumeClaimDeletePolicy: DeleteOnScaledownOnly",
       is: "recreate ApplyingChanges",
     },
     {
-      title: "with the annotation, on a StatefulSet that keeps its claims",
+      title: "leads to a recreate for a StatefulSet that keeps its claims",
       id: "StatefulSet.apps/shop/x",
       annotations: RECREATE,
       more: ", persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain}",
       is: "recreate ApplyingChanges",
     },
-  ])("$title: $is", (row) => {
+  ])("$title", (row) => {
     const { brief, says } = refusedChange(row);
     expect(brief).toBe(row.is);
     expect(says).toContain(row.says ?? "");
@@ -287,7 +288,7 @@ test.each<[string, boolean, Partial<Row>]>([
     false,
     { live: { metadata: { finalizers: ["percona.com/delete-pxc-pvc"] } } },
   ],
-])("a %s may be recreated: %s, with %j", (kind, isAllowed, row) => {
+])("whether a %s may be recreated is %s with %j", (kind, isAllowed, row) => {
   const is = isAllowed ? "recreate ApplyingChanges" : "hold Stalled immutable";
   expect(
     refusedChange({ ...row, title: kind, id: `${kind}/shop/x`, annotations: RECREATE, is }).brief,

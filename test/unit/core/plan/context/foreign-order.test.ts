@@ -12,7 +12,7 @@ test.each([
   ["config.kubernetes.io/depends-on", ""],
   ["kapp.k14s.io/change-rule", "upsert sometime"],
   ["lockstep.dev/after", "nothing"],
-])("%s that another client set on an orphan holds no prune", (key, value) => {
+])("%s, set on an orphan by another client, does not hold its prune", (key, value) => {
   const annotations = { annotations: { [key]: value } };
   const live = [appliedAt(kept), editObject(appliedAt(gone), "kubectl", { metadata: annotations })];
   const { plan } = decide(snapshotOf({ git: [kept], before: [kept, gone], live }));

@@ -13,7 +13,7 @@ import {
 
 const ID = "Job.batch/shop/migrate";
 
-describe("a Job that was deleted before a pass saw it end", () => {
+describe("a Job that was deleted before a pass saw it finish", () => {
   const job = manifest(ID, { spec: "{tag: '1'}" });
   const live = appliedAt(job, NEW);
   const history = historyOf({ [ID]: { uid: uidOf(live), appliedRevision: NEW } });
@@ -23,12 +23,22 @@ describe("a Job that was deleted before a pass saw it end", () => {
   }
 
   test.each([
-    { title: "complete", gone: [ended("Complete")], step: undefined, is: "complete" },
-    { title: "failed", gone: [ended("Failed")], step: undefined, is: "failed" },
-    { title: "deleted while running", gone: [live], step: "create", is: undefined },
-    { title: "its last state is unknown", gone: [], step: "create", is: undefined },
     {
-      title: "another Job with that name",
+      title: "is not run again if it completed",
+      gone: [ended("Complete")],
+      step: undefined,
+      is: "complete",
+    },
+    {
+      title: "is not run again if it failed",
+      gone: [ended("Failed")],
+      step: undefined,
+      is: "failed",
+    },
+    { title: "runs again if it was still running", gone: [live], step: "create", is: undefined },
+    { title: "runs again if its last state is unknown", gone: [], step: "create", is: undefined },
+    {
+      title: "runs again if the last state is of another Job with the same name",
       gone: [{ ...ended("Complete"), metadata: { name: "migrate", uid: "other" } }],
       step: "create",
       is: undefined,

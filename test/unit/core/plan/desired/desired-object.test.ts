@@ -59,7 +59,7 @@ describe("building the desired object", () => {
       same: false,
       hash: hashAt({}, { rules: rulesOf({ applySetId: "applyset-x-v1" }) }),
     },
-  ])("$title: the hash is the same: $same", ({ same, hash }) => {
+  ])("with $title, the hash is unchanged: $same", ({ same, hash }) => {
     expect(hash === hashAt({})).toBe(same);
   });
 

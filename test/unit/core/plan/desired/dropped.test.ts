@@ -14,7 +14,10 @@ const before = manifest("ConfigMap/shop/a", { rest: "data: {x: '1', y: '2'}" });
 const after = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
 const live = appliedAt(before, OLD);
 
-/** The object with changed `managedFields`. */
+/**
+ * The object with `managedFields` replaced by the result of `change`, which receives Lockstep's
+ * entry.
+ */
 function withEntries(
   change: (own: JsonObject) => readonly JsonObject[],
   object: JsonObject = live,
@@ -24,7 +27,7 @@ function withEntries(
   return { ...object, metadata: { ...metadata, managedFields: change(own) } };
 }
 
-/** What the object holds after the planned transfer and apply. */
+/** The object's data after the planned transfer and apply. */
 function dataAfter(object: JsonObject, answers: Parameters<typeof decide>[1] = {}): unknown {
   const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
   const [plan] = decide(snapshot, answers).plan.objects;

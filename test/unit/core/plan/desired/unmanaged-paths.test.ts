@@ -27,7 +27,7 @@ const a2 = manifest("ConfigMap/shop/a", { rest: "data: {x: '2', y: '1'}" });
 const a3 = manifest("ConfigMap/shop/a", { rest: "data: {x: '2', y: '2'}" });
 const rules = { ignore: [IGNORE] };
 const owning = appliedAt(a, NEW);
-/** The object after we gave up the path and another client changed it. */
+/** The object after Lockstep released the path and another client changed it. */
 const changed = editObject(appliedAt(a, OLD), "tool", yaml("data: {x: '9'}"));
 
 describe("unmanaged paths", () => {

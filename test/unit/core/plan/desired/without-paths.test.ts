@@ -19,7 +19,9 @@ spec:
       args: [a, b, a]
 `);
 
-/** Fields by name, items as `name=web`, set values as `=b`. */
+/**
+ * Parses a path: `spec` is a field, `name=web` a list item by key, and `=b` a set item by value.
+ */
 function placeOf(text: string): FieldPath {
   return text.split("/").map((step): PathElement => {
     const [name = "", value] = step.split("=");
@@ -30,6 +32,7 @@ function placeOf(text: string): FieldPath {
 
 const CONTAINERS = "spec/template/spec/containers";
 
+// Each row is a path, and the text replacement that turns the YAML into the expected result.
 test.each([
   ["spec/replicas", ["replicas: 3", ""]],
   [`${CONTAINERS}/name=web/image`, ["image: web:1, ", ""]],
@@ -38,7 +41,7 @@ test.each([
   ["spec/template/spec/args/=b", ["[a, b, a]", "[a, a]"]],
   ["spec/nothing/here", ["", ""]],
   [`${CONTAINERS}/name=none/image`, ["", ""]],
-])("without %s", (place, [before = "", after = ""]) => {
+])("removes %s and nothing else", (place, [before = "", after = ""]) => {
   const text = `
 kind: Deployment
 spec:

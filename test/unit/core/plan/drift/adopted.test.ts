@@ -45,7 +45,7 @@ describe("a commit that adopts a live edit", () => {
     ]);
   });
 
-  test("does not protect the edit while it is held", () => {
+  test("does not prevent the revert of the edit while the commit's change is held", () => {
     const earlier = pair("8.19.2");
     const [es, kb] = earlier.map((each) => runningAt(each, OLD, "8.19.2"));
     const raised = editObject(kb ?? {}, "kubectl-edit", { spec: { version: "9.1.0" } });

@@ -21,7 +21,7 @@ function sea(data: string): Manifest {
 const before = sea("depth: '9', sky: blue");
 const tuned = editObject(appliedAt(before, OLD), "tuner", yaml("data: {depth: '11'}"));
 
-/** The data that is applied; `undefined` if there is no write. */
+/** The `data` of the planned apply, or `undefined` if there is no write. */
 function sent(
   git: Manifest,
   live: JsonObject,

@@ -59,7 +59,8 @@ describe("restoring deleted objects that depend on each other", () => {
       ],
     },
     {
-      title: "once it is observed, the next is restored without waiting for its target's pods",
+      title:
+        "once the first is observed, the next is restored without waiting for its target's pods",
       snapshot: { ...allGone, live: [appliedAt(db, NEW)], absent: [API, WEB] },
       lines: [
         `keep ${DB} [ApplyingChanges]`,
@@ -68,7 +69,7 @@ describe("restoring deleted objects that depend on each other", () => {
       ],
     },
     {
-      title: "an existing target with too low a version holds it",
+      title: "an existing target with too low a version holds its deleted dependent",
       snapshot: {
         ...allGone,
         before: chain("1.4.0"),

@@ -28,7 +28,7 @@ const live = appliedAt(a, NEW);
 const taken = editObject(live, "rival", yaml("data: {x: '9'}"));
 const takenToo = editObject(taken, "person", yaml("metadata: {labels: {team: red}}"));
 
-/** Five reverts of `/data/x`, the last one at minute 1. */
+/** A fight with five reverts of `/data/x`, the last one at minute 1. */
 const { fights } = simulateFight(every(15_000, 75_000), 2 * MINUTE_MS);
 const LAST_MS = 60_000;
 
@@ -66,20 +66,21 @@ describe("a fight over a field", () => {
       requeueAtMs: LAST_MS + MINUTE_MS,
     },
     {
-      title: "when the revert is due it is made, and the field stays contested",
+      title: "a due revert is applied, and the field stays contested",
       nowMs: LAST_MS + MINUTE_MS,
       lines: [`revert ${ID}: Contested + ${CONTESTED} [Ready]`],
       requeueAtMs: undefined,
     },
     {
-      title: "the warning stays for a quiet window, even while the field matches Git",
+      title:
+        "the warning stays until a window has passed without edits, even if the field matches Git",
       nowMs: LAST_MS + 9 * MINUTE_MS,
       written: { live: [live] },
       lines: [`keep ${ID}: Contested [Ready]`],
       requeueAtMs: LAST_MS + 10 * MINUTE_MS,
     },
     {
-      title: "after a quiet window it is over",
+      title: "the fight ends after a window without edits",
       nowMs: LAST_MS + 10 * MINUTE_MS,
       written: { live: [live] },
       lines: [`keep ${ID} [Ready]`],
@@ -107,7 +108,7 @@ describe("a fight over a field", () => {
       requeueAtMs: undefined,
     },
     {
-      title: "with onBudget: stop, the field is left without a timer",
+      title: "with onBudget: stop, the field is not reverted and the stack is not requeued",
       nowMs: LAST_MS + 60 * MINUTE_MS,
       written: {
         rules: rulesWith({ onBudget: "stop" }),
@@ -166,7 +167,7 @@ describe("which outcomes count as a revert", () => {
   });
 });
 
-/** The same fights, with each path found changed in every pass. */
+/** The same fights, with each path marked as still drifted. */
 function held(known: ObjectFights): ObjectFights {
   const paths = [...known.paths].map(
     ([path, fight]) => [path, { ...fight, isTaken: true }] as const,

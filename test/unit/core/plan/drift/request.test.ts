@@ -23,7 +23,7 @@ function edit(object: JsonObject, manager: string, data: string): JsonObject {
   return editObject(object, manager, yaml(`data: ${data}`));
 }
 
-/** Two users changed and added a field, and a third removed one. */
+/** The live object after anna and ben each changed and added a field, and carl removed one. */
 const edited = edit(
   edit(edit(appliedAt(written, NEW), "anna", "{x: '8', a: '8'}"), "ben", "{y: '9', b: '9'}"),
   "carl",
@@ -35,7 +35,10 @@ function asking(live: JsonObject, what: string): JsonObject {
   return editObject(live, "kubectl-annotate", { metadata: { annotations } });
 }
 
-/** The step, its data, the status of the request, and the action for each drift. */
+/**
+ * Formats a plan as `<step and data> | <answered or stays> | <message> | <drift and action>…`.
+ * `answered` means that the request annotation is removed.
+ */
 function brief(plan: ObjectPlan | undefined): string {
   if (plan === undefined) return "no object";
   const { step, acknowledge: answer, drifts, conditions } = plan;
@@ -55,22 +58,22 @@ function briefSnapshot(snapshot: WrittenSnapshot): string {
 describe("a revert request", () => {
   test.each<{ readonly title: string; readonly snapshot: WrittenSnapshot; readonly is: string }>([
     {
-      title: "observe, all",
+      title: "in mode observe, a request for all reverts everything",
       snapshot: { git: [written], live: [asking(edited, "all")], rules: { mode: "observe" } },
       is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of everything: reverting now | /data/a reverted | /data/b reverted | /data/x reverted | /data/y reverted | /data/z reverted',
     },
     {
-      title: "observe, one manager: other and unattributed changes stay",
+      title: "in mode observe, a request for one manager keeps other and unattributed changes",
       snapshot: { git: [written], live: [asking(edited, "anna")], rules: { mode: "observe" } },
       is: 'revert {"x":"1"} | answered | kubectl-annotate requested a revert of the changes by anna: reverting now | /data/a reverted | /data/b observed | /data/x reverted | /data/y observed | /data/z observed',
     },
     {
-      title: "observe, a manager that owns nothing",
+      title: "in mode observe, a request for a manager that owns nothing is reported as invalid",
       snapshot: { git: [written], live: [asking(edited, "zoe")], rules: { mode: "observe" } },
       is: 'no step | stays | annotation lockstep.dev/revert is "zoe", which owns no field of the object; expected "all" or one of the object\'s field managers: anna, ben, kubectl-annotate | /data/a observed | /data/b observed | /data/x observed | /data/y observed | /data/z observed',
     },
     {
-      title: "observe, a manager that caused no drift",
+      title: "in mode observe, a request for a manager that caused no drift is acknowledged",
       snapshot: {
         git: [written],
         live: [asking(appliedAt(written, NEW), "kubectl-annotate")],
@@ -79,12 +82,12 @@ describe("a revert request", () => {
       is: "no step | answered | kubectl-annotate requested a revert of the changes by kubectl-annotate: there is no drift to revert",
     },
     {
-      title: "enforce, a manager that owns nothing: all drift is reverted anyway",
+      title: "in mode enforce, a request for a manager that owns nothing is acknowledged",
       snapshot: { git: [written], live: [asking(appliedAt(written, NEW), "zoe")] },
       is: "no step | answered | kubectl-annotate requested a revert of the changes by zoe: there is no drift to revert",
     },
     {
-      title: "observe, with a change from Git that is not applied",
+      title: "in mode observe, the revert does not apply a pending change",
       snapshot: {
         git: [changed],
         before: [written],
@@ -94,7 +97,7 @@ describe("a revert request", () => {
       is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of everything: reverting now | /data/y reverted',
     },
     {
-      title: "create-only reverts to the created state",
+      title: "mode create-only reverts to the created state",
       snapshot: {
         git: [changed],
         before: [written],
@@ -104,17 +107,17 @@ describe("a revert request", () => {
       is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of everything: reverting now | /data/x reverted',
     },
     {
-      title: "enforce reverts everything, whichever manager is named",
+      title: "mode enforce reverts everything, whichever manager is named",
       snapshot: { git: [written], live: [asking(edited, "anna")] },
       is: 'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of the changes by anna: reverting now | /data/a reverted | /data/b reverted | /data/x reverted | /data/y reverted | /data/z reverted',
     },
     {
-      title: "enforce with nothing to revert",
+      title: "in mode enforce, a request without drift is acknowledged",
       snapshot: { git: [written], live: [asking(appliedAt(written, NEW), "all")] },
       is: "no step | answered | kubectl-annotate requested a revert of everything: there is no drift to revert",
     },
     {
-      title: "off ignores the request",
+      title: "mode off ignores the request",
       snapshot: { git: [written], live: [asking(edited, "all")], rules: { mode: "off" } },
       is: "no step | stays | no request",
     },
@@ -132,12 +135,12 @@ describe("a revert request", () => {
       is: "no step | stays | kubectl-annotate requested a revert of everything: deferred while the object is skipped",
     },
     {
-      title: "an empty annotation",
+      title: "an empty annotation is reported as invalid",
       snapshot: { git: [written], live: [asking(edited, "")], rules: { mode: "observe" } },
       is: 'no step | stays | annotation lockstep.dev/revert is empty; expected "all" or one of the object\'s field managers: anna, ben, kubectl-annotate | /data/a observed | /data/b observed | /data/x observed | /data/y observed | /data/z observed',
     },
     {
-      title: "observe, when the last applied state is unknown",
+      title: "in mode observe, the request stays open if the last applied state is unknown",
       snapshot: {
         git: [written],
         before: "lost",

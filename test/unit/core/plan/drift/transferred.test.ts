@@ -17,7 +17,10 @@ const REFUSED: StepResult = {
   error: { code: "webhook-failed", message: "no", retry: "after-wait" },
 };
 
-/** The plan after a revert with this result, and after the edits of `meanwhile`. */
+/**
+ * The lines of the next plan after a revert with this result. The callback edits the object between
+ * the two passes.
+ */
 function linesAfter(
   result: StepResult,
   meanwhile: (live: JsonObject) => JsonObject = (live) => live,
@@ -35,8 +38,8 @@ function writeAsAnna(live: JsonObject): JsonObject {
 }
 
 test.each<[string, StepResult]>([
-  ["somebody wrote between transfer and apply", { kind: "conflict", isHalfDone: true }],
-  ["the apply after the transfer was refused", REFUSED],
+  ["another client wrote between transfer and apply", { kind: "conflict", isHalfDone: true }],
+  ["the apply after the transfer was rejected", REFUSED],
 ])("%s: the transferred field is still attributed to its previous manager", (_, result) => {
   expect(linesAfter(result)).toEqual([
     `revert ${ID}: added /data/y by kubectl-edit reverted [Ready]`,

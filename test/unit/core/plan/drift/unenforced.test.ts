@@ -27,7 +27,10 @@ function labelled(object: JsonObject, labels: JsonObject, until?: string): JsonO
 
 const SKIP = { "lockstep.dev/skip-reconciliation": "true" };
 
-/** `mode` is set on the target. `note` changes both objects without changing a version. */
+/**
+ * An Elasticsearch and a Kibana that refers to it. `mode` is set on the Elasticsearch. `note`
+ * changes both objects without changing a version.
+ */
 function pair(
   version: string,
   more: { readonly mode?: string; readonly note?: string } = {},
@@ -128,7 +131,7 @@ describe("the dependent of an object that is not enforced", () => {
   });
 });
 
-/** The rest of a Deployment whose pods use that ConfigMap. */
+/** The YAML spec of a Deployment whose pods use the named ConfigMap. */
 function using(name: string): string {
   return `spec: {template: {spec: {containers: [{name: a, image: 'a:1', envFrom: [{configMapRef: {name: ${name}}}]}]}}}`;
 }
@@ -144,12 +147,12 @@ describe("orphans that are not enforced", () => {
     readonly line: string;
   }>([
     {
-      title: "its annotation is in the commit at which it was last applied",
+      title: "an orphan is kept by the mode annotation in its last applied commit",
       snapshot: { before: [settings("1", "create-only")] },
       line: "keep orphan ConfigMap/shop/a: mode create-only (set by annotation) disables pruning",
     },
     {
-      title: "its annotation was added later and is in the history",
+      title: "an orphan is kept by a later mode annotation that the history records",
       snapshot: {
         before: [settings("1")],
         history: historyOf({ "ConfigMap/shop/a": { ownMode: "observe" } }),
@@ -157,7 +160,7 @@ describe("orphans that are not enforced", () => {
       line: "keep orphan ConfigMap/shop/a: mode observe (set by annotation) disables pruning",
     },
     {
-      title: "its annotation was removed before the object",
+      title: "an orphan is pruned if its mode annotation was removed first",
       snapshot: {
         before: [settings("1", "create-only")],
         history: historyOf({ "ConfigMap/shop/a": { ownMode: "none" } }),
@@ -165,17 +168,17 @@ describe("orphans that are not enforced", () => {
       line: "delete orphan ConfigMap/shop/a: removed from Git",
     },
     {
-      title: "its mode is unknown, and its kind is enforced",
+      title: "an orphan whose commit is lost is pruned if its kind is enforced",
       snapshot: { before: "lost" },
       line: "delete orphan ConfigMap/shop/a: removed from Git",
     },
     {
-      title: "the repository does not answer",
+      title: "an orphan is kept while the repository is unreachable",
       snapshot: { before: "unreachable", git: [other] },
       line: "keep orphan ConfigMap/shop/a: its mode at commit 1111111111 cannot be read from the repository",
     },
     {
-      title: "its kind is only observed",
+      title: "an orphan is kept if its kind has mode observe",
       snapshot: {
         before: [settings("1")],
         rules: { modes: new Map<string, Mode>([["ConfigMap", "observe"]]) },
@@ -183,7 +186,7 @@ describe("orphans that are not enforced", () => {
       line: "keep orphan ConfigMap/shop/a: mode observe (set for its kind) disables pruning",
     },
     {
-      title: "its kind is off",
+      title: "an orphan is kept if its kind has mode off",
       snapshot: { rules: { modes: new Map<string, Mode>([["ConfigMap", "off"]]) } },
       line: "keep orphan ConfigMap/shop/a: mode off (set for its kind) disables pruning",
     },

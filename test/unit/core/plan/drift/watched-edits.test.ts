@@ -33,7 +33,7 @@ function namedAfter(resourceVersion: string): readonly string[] {
   return decideAfter(resourceVersion).lines;
 }
 
-test("a revert is attributed to the manager that the watch saw remove the field", () => {
+test("a revert is attributed to the manager that removed the field, according to the watch", () => {
   const { plan } = decideAfter(resourceVersionOf(live));
   expect(
     plan.objects.map(({ revertedChanges: takesBack }) => takesBack.map(({ managers }) => managers)),

@@ -31,12 +31,12 @@ describe("a deadlock is reported on each of its objects", () => {
     readonly message: string;
   }>([
     {
-      title: "with every gate and origin, and the edge to loosen",
+      title: "with every gate and origin, and the edge to relax",
       snapshot: circle(),
       message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_ONE}, at least until all of them are applied`,
     },
     {
-      title: "the edge to loosen belongs to an object with no other blocker",
+      title: "with advice to relax the edge of an object that has no other blocker",
       snapshot: circle(
         {
           isNew: { after: `${RANGE}, ConfigMap/shop/none@exists` },
@@ -89,7 +89,7 @@ describe("a deadlock is reported on each of its objects", () => {
       message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → Kibana/shop/kb2 (rolled-out, annotation:lockstep.dev/after) → Elasticsearch/shop/es2 (lockstep, association:spec.elasticsearchRef) → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after); in Git, remove or relax Kibana/shop/kb2 in lockstep.dev/after of ${KB}, at least until all of them are applied`,
     },
     {
-      title: "between a target and an orphan, with no edge in Git to loosen",
+      title: "between a target and an orphan, with no edge in Git to relax",
       snapshot: circle(
         {},
         {

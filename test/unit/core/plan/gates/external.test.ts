@@ -35,7 +35,7 @@ function kibana(version: string): ReturnType<typeof manifest> {
 }
 
 /**
- * An upgrade of Kibana. `cached` is the external target's earlier result, for resourceVersion 7 of
+ * An upgrade of Kibana. `cached` is the external target's previous result, for resourceVersion 7 of
  * the Secret.
  */
 function upgrade(cached?: ExternalResult, more: Partial<WrittenSnapshot> = {}): WrittenSnapshot {
@@ -63,21 +63,52 @@ const AT_OLD = { kind: "version", version: "8.19.2" } as const;
 const REFUSED = { kind: "unreachable", error: "unauthorized" } as const;
 
 describe("a target outside the cluster", () => {
+  // Columns: title, cached result, result of a query, whether it is queried, plan line.
   test.each<readonly [string, ExternalResult | undefined, ExternalResult, boolean, string]>([
-    ["nothing known, new", undefined, AT_NEW, true, APPLIED],
-    ["nothing known, old", undefined, AT_OLD, true, held("VersionBehind", "8.19.2")],
+    ["without a cached result, a new version opens the gate", undefined, AT_NEW, true, APPLIED],
     [
-      "nothing known, no answer",
+      "without a cached result, an old version holds the upgrade",
+      undefined,
+      AT_OLD,
+      true,
+      held("VersionBehind", "8.19.2"),
+    ],
+    [
+      "without a cached result, a failed query holds the upgrade",
       undefined,
       REFUSED,
       true,
       held("ExternalUnreachable", UNREACHABLE),
     ],
-    ["shut by what is known", AT_OLD, AT_NEW, false, held("VersionBehind", "8.19.2")],
-    ["open by what is known, and still", AT_NEW, AT_NEW, true, APPLIED],
-    ["open by what is known, not any more", AT_NEW, AT_OLD, true, held("VersionBehind", "8.19.2")],
-    ["open before, lost now", AT_NEW, REFUSED, true, held("ExternalUnreachable", UNREACHABLE)],
-    ["unreachable before", REFUSED, AT_NEW, false, held("ExternalUnreachable", UNREACHABLE)],
+    [
+      "a cached old version holds the upgrade without a query",
+      AT_OLD,
+      AT_NEW,
+      false,
+      held("VersionBehind", "8.19.2"),
+    ],
+    ["a cached new version opens the gate if a query confirms it", AT_NEW, AT_NEW, true, APPLIED],
+    [
+      "a cached new version does not count if a query returns an old one",
+      AT_NEW,
+      AT_OLD,
+      true,
+      held("VersionBehind", "8.19.2"),
+    ],
+    [
+      "a cached new version does not count if the query fails",
+      AT_NEW,
+      REFUSED,
+      true,
+      held("ExternalUnreachable", UNREACHABLE),
+    ],
+    [
+      "a cached failure holds the upgrade without a query",
+      REFUSED,
+      AT_NEW,
+      false,
+      held("ExternalUnreachable", UNREACHABLE),
+    ],
   ])("%s", (_name, ...[cached, answer, asks, line]) => {
     const { asked, lines, plan } = decided(upgrade(cached), answer);
     expect(asked.filter((each) => each === ASK)).toHaveLength(asks ? 1 : 0);
@@ -100,11 +131,14 @@ describe("a target outside the cluster", () => {
     [{ kind: "absent" }, AT_NEW, held("TargetNotFound", "it is neither in the cluster nor in Git")],
     [{ kind: "unreadable", reason: "forbidden" }, AT_NEW, APPLIED],
     [{ kind: "unreadable", reason: "forbidden" }, { kind: "unpolled" }, "Unreadable"],
-  ])("with its Secret cached as %j and the result %j", (observation, answer, line) => {
-    const live = [runningAt(kibana("8.19.2"), OLD, "8.19.2")];
-    const seen = { "Secret/shop/cloud": observation };
-    expect(decided(upgrade(undefined, { live, seen }), answer).lines[0]).toContain(line);
-  });
+  ])(
+    "is planned correctly with its Secret cached as %j and the query result %j",
+    (observation, answer, line) => {
+      const live = [runningAt(kibana("8.19.2"), OLD, "8.19.2")];
+      const seen = { "Secret/shop/cloud": observation };
+      expect(decided(upgrade(undefined, { live, seen }), answer).lines[0]).toContain(line);
+    },
+  );
 
   test("is not queried until a change of its Secret is applied", () => {
     const before = manifest("Secret/shop/cloud", { rest: "{data: {url: b2xk}}" });
@@ -141,7 +175,7 @@ describe("a target outside the cluster", () => {
     expect(lines[0]).toContain("revert");
   });
 
-  test("is not queried for an object at rest", () => {
+  test("is not queried for a converged object", () => {
     const rest = upgrade(undefined, {
       git: [kibana("9.1.0")],
       live: [SECRET, runningAt(kibana("9.1.0"), NEW, "9.1.0")],

@@ -98,7 +98,7 @@ function web(count: number): Manifest {
   return manifest("Deployment.apps/shop/web", { after, spec: `{ replicas: ${count} }` });
 }
 
-/** The history after an earlier pass over the same state, so that no drift query is left. */
+/** The history after a first pass over the same state, so that no drift query remains. */
 function remembered(written: WrittenSnapshot): Snapshot["history"] {
   const { plan, snapshot } = decide(snapshotOf(written));
   return learnOutcomes(plan, new Map(), snapshot);

@@ -16,7 +16,7 @@ function valueOf<Value>(checked: Checked<Value>): Value {
   return checked.value;
 }
 
-/** The plan for both objects when the target has this status. */
+/** The plan lines of both objects when the target has this status. */
 function linesWith(status: JsonObject, written: Partial<HealthConfig>): readonly string[] {
   const entry = { kind: "Thing.example.com", ready: undefined, failed: undefined };
   const rules = compileHealth([{ ...entry, version: undefined, ...written }]);

@@ -6,12 +6,12 @@ import { appliedAt, snapshotOf } from "../../../../support/plan/snapshot-builder
 
 const ABSENT = { kind: "absent" } as const;
 
-/** Much more than the rounds of queries in a pass. */
+/** The length of the chain, which far exceeds the number of query rounds in a pass. */
 const LENGTH = 50;
 
 describe("a long chain of exists gates is planned in one pass", () => {
   test.each([{ isPreflighted: false }, { isPreflighted: true }])(
-    "when none of it is cached (preflight: $isPreflighted)",
+    "when no object is cached (preflight: $isPreflighted)",
     (rules) => {
       const git = chain("x");
       const seen = Object.fromEntries(git.map(({ id }) => [`ConfigMap/shop/${id.name}`, ABSENT]));
@@ -23,7 +23,7 @@ describe("a long chain of exists gates is planned in one pass", () => {
   );
 
   test.each([{ isPreflighted: false }, { isPreflighted: true }])(
-    "when all of it changes (preflight: $isPreflighted)",
+    "when every object changes (preflight: $isPreflighted)",
     (rules) => {
       const before = chain("x");
       const git = chain("y");

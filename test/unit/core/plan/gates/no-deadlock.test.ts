@@ -99,7 +99,7 @@ describe("no deadlock is reported", () => {
       snapshot: gone(),
     },
     {
-      title: "if only another commit frees an orphan",
+      title: "if Git itself still depends on the orphan in the cycle",
       snapshot: circle(
         {},
         {
@@ -138,14 +138,14 @@ describe("no deadlock is reported", () => {
       ),
     },
     {
-      // The target's downgrade waits for that dependent, and meanwhile Kibana need not wait for the
-      // target.
-      title: "while a member's dependent is downgraded, which may let others pass",
+      // The second Elasticsearch waits for its Kibana's downgrade. Until then, the first Kibana
+      // need not wait for it.
+      title: "while a member's dependent is downgraded, which may unblock the others",
       snapshot: beside("8.19.0"),
     },
     { title: "while the stack is suspended", snapshot: circle({}, { isSuspended: true }) },
     {
-      title: "if a target that waits for its dependents lets the others pass",
+      title: "if the gate on a target that waits for its dependents is open",
       snapshot: circle({ isNew: { after: long(ES) } }),
     },
   ])("$title", ({ snapshot, answers }) => {
@@ -154,8 +154,8 @@ describe("no deadlock is reported", () => {
 });
 
 /**
- * Replaces the new object with a deleted Kibana whose own Elasticsearch runs a lower version than
- * it last had.
+ * A cycle through a deleted Kibana, whose last applied version is higher than its Elasticsearch
+ * runs.
  */
 function gone(): WrittenSnapshot {
   const [deleted, other] = ["Kibana/shop/kb2", "Elasticsearch/shop/es2"];

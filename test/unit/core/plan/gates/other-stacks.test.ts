@@ -20,7 +20,7 @@ const DOWN: WrittenSnapshot = {
   live: [runningAt(es("9.1.0"), OLD, "9.1.0")],
 };
 
-/** The plan for a downgrade of the target, while the stack `billing` has these live objects. */
+/** The plan for a downgrade of Elasticsearch, while the stack `billing` has these live objects. */
 function lowered(seen: readonly JsonObject[], answers: QueryResults = {}): readonly string[] {
   const rollouts = new Map(seen.map((each) => [keyOf(each), readingOf(each, "cache")]));
   const { asked, lines } = decide(
@@ -49,9 +49,13 @@ function ofBilling(object: JsonObject): JsonObject {
 
 describe("a downgrade waits for live dependents in other stacks", () => {
   test.each([
-    { title: "a dependent with a reference", lines: lowered([ahead]), want: [HELD] },
     {
-      title: "a dependent with an applied annotation",
+      title: "a dependent with a reference holds the downgrade",
+      lines: lowered([ahead]),
+      want: [HELD],
+    },
+    {
+      title: "a dependent with an applied annotation holds the downgrade",
       lines: lowered([ofBilling(runningAt(annotated, OLD, "9.1.0"))]),
       want: [
         "hold Elasticsearch/shop/es: Kibana/shop/user VersionAhead 9.1.0<8.19.2 [DelayingChanges]",
@@ -63,11 +67,11 @@ describe("a downgrade waits for live dependents in other stacks", () => {
       want: ["ask rollout Kibana/shop/kb", GOES],
     },
     {
-      title: "and holds the downgrade if that read shows a higher version",
+      title: "a dependent holds the downgrade if a fresh read shows a higher version",
       lines: lowered([below], { fresh: [ahead] }),
       want: ["ask rollout Kibana/shop/kb", HELD],
     },
-    { title: "no dependent", lines: lowered([]), want: [GOES] },
+    { title: "without a dependent, the downgrade is applied", lines: lowered([]), want: [GOES] },
   ])("$title", ({ lines, want }) => {
     expect(lines).toEqual(want);
   });

@@ -6,11 +6,11 @@ import { appliedAt, NEW, snapshotOf } from "../../../../support/plan/snapshot-bu
 
 test.each([
   { count: 0, status: { phase: "Ready", observedGeneration: 1 }, says: ": NothingRuns" },
-  // Its operator still counts a node.
+  // The operator still reports an available node.
   { count: 0, status: { phase: "Ready", observedGeneration: 1, availableNodes: 1 }, says: "" },
   { count: 1, status: { phase: "Ready", observedGeneration: 1, version: "9.1.0" }, says: "" },
 ])(
-  "whether count $count with the status $status is reported as NothingRuns",
+  "NothingRuns is reported only if both count and status show no nodes: $count, $status",
   ({ count, status, says }) => {
     const es = manifest("Elasticsearch/shop/es", { spec: `{version: 9.1.0, count: ${count}}` });
     const live = [withStatus(appliedAt(es, NEW), status)];

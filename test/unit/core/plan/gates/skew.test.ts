@@ -69,8 +69,7 @@ describe("one commit changes both ends of a lockstep edge", () => {
       ],
     },
     {
-      title:
-        "the version of a write planned in this pass counts against a revert that raises the other side",
+      title: "a planned downgrade of the target holds a revert that would raise the dependent",
       snapshot: {
         git: [es("8.18.0"), kb("8.18.0", { rest: "nonsense: true" })],
         before: [es("8.19.2"), kb("8.19.2")],
@@ -97,7 +96,7 @@ describe("one commit changes both ends of a lockstep edge", () => {
 describe("reverts and live edges also respect version skew", () => {
   test.each<Row>([
     {
-      title: "a dependent that is gone is not created again above its target",
+      title: "a deleted dependent is not restored above its target's version",
       snapshot: {
         git: [es("9.1.0"), kb("9.1.0")],
         before: [es("9.1.0"), kb("9.1.0")],
@@ -111,7 +110,7 @@ describe("reverts and live edges also respect version skew", () => {
       ],
     },
     {
-      title: "it is created again as soon as its target runs that version",
+      title: "a deleted dependent is restored once its target runs that version",
       snapshot: {
         git: [es("9.1.0"), kb("9.1.0")],
         before: [es("9.1.0"), kb("9.1.0")],
@@ -157,7 +156,7 @@ describe("reverts and live edges also respect version skew", () => {
       ],
     },
     {
-      title: "a revert planned in this pass counts against what would be created above it",
+      title: "a planned revert that lowers the target holds the restore of a higher dependent",
       snapshot: {
         git: [es("9.1.0", { after: "ConfigMap/shop/none@exists" }), kb("9.1.0")],
         before: [es("8.19.2"), kb("9.0.0")],

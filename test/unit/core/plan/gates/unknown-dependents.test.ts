@@ -36,7 +36,7 @@ function annotated(gate: string): JsonObject {
   return runningAt(manifest("Kibana/shop/kb", { after, spec }), OLD, "9.1.0");
 }
 
-/** The object as another agent applied it. */
+/** A copy of the object whose field manager is another agent. */
 function byOther(object: JsonObject): JsonObject {
   const text = JSON.stringify(object).replaceAll('"manager":"lockstep"', '"manager":"other"');
   const copy: unknown = JSON.parse(text);
@@ -44,7 +44,7 @@ function byOther(object: JsonObject): JsonObject {
   return copy;
 }
 
-/** The object without labels and field managers. */
+/** A copy of the object without labels and field managers. */
 function byHand(object: JsonObject): JsonObject {
   const { labels: _, managedFields: __, ...metadata } = objectAt(object, "metadata") ?? {};
   return { ...object, metadata };
@@ -62,34 +62,34 @@ function lowered(dependents: Partial<FoundDependents>): readonly string[] {
 
 describe("before a downgrade, the cluster is searched for dependents", () => {
   test.each([
-    { title: "there is none", found: {}, want: [ASK, GOES] },
+    { title: "without a dependent, the downgrade is applied", found: {}, want: [ASK, GOES] },
     {
-      title: "an object of another agent that runs a higher version",
+      title: "another agent's object with a higher version holds the downgrade",
       found: { objects: [byOther(high)] },
       want: [ASK, "ask rollout Kibana/shop/kb", HELD],
     },
     {
-      title: "an object that was created by hand",
+      title: "an object that was created by hand holds the downgrade",
       found: { objects: [byHand(high)] },
       want: [ASK, "ask rollout Kibana/shop/kb", HELD],
     },
     {
-      title: "a dependent whose version is low enough",
+      title: "a dependent whose version is low enough does not hold the downgrade",
       found: { objects: [byOther(low)] },
       want: [ASK, "ask rollout Kibana/shop/kb", GOES],
     },
     {
-      title: "an annotation that another agent applied replaces a reference",
+      title: "@none in an annotation that another agent applied disables the reference",
       found: { objects: [byOther(annotated("none"))] },
       want: [ASK, GOES],
     },
     {
-      title: "an annotation that was set by hand does not",
+      title: "@none in an annotation that was set by hand is ignored",
       found: { objects: [byHand(annotated("none"))] },
       want: [ASK, "ask rollout Kibana/shop/kb", HELD],
     },
     {
-      title: "a kind that may not be listed",
+      title: "a kind that may not be listed holds the downgrade",
       found: { listFailed: [{ ...KIBANAS, isForbidden: true }] },
       want: [
         ASK,
@@ -123,7 +123,7 @@ test("the cluster is not searched while a known dependent holds the downgrade, o
   expect(decide(snapshotOf({ git: [es("8.19.2")] })).asked).not.toContain(ASK);
 });
 
-test("a failed list is retried after 30 s, and an unmanaged dependent that holds is watched", () => {
+test("a failed list is retried after 30 s, and an unmanaged dependent that holds the downgrade is watched", () => {
   const unseen = [{ ...KIBANAS, isForbidden: false }];
   const blind = decide(snapshotOf(DOWN), { dependents: { objects: [], listFailed: unseen } });
   expect(blind.plan.requeueAtMs).toBe(NOW_MS + 30_000);

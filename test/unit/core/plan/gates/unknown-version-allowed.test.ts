@@ -25,13 +25,16 @@ test.each([
     says: "9.1.0",
     line: "keep Kibana/shop/kb [Ready]",
   },
-] as const)("applied while unknownVersion is $rule and its target says $says: $line", (row) => {
-  const { lines } = decide(
-    snapshotOf({
-      git: [es, kb],
-      live: [row.target, runningAt(kb, NEW, "9.1.0")],
-      rules: { unknownVersion: row.rule },
-    }),
-  );
-  expect(lines[1]).toBe(row.line);
-});
+] as const)(
+  "with unknownVersion $rule and a target that reports $says, the plan is $line",
+  (row) => {
+    const { lines } = decide(
+      snapshotOf({
+        git: [es, kb],
+        live: [row.target, runningAt(kb, NEW, "9.1.0")],
+        rules: { unknownVersion: row.rule },
+      }),
+    );
+    expect(lines[1]).toBe(row.line);
+  },
+);

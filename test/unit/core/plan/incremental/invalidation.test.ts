@@ -43,7 +43,7 @@ test("a held downgrade notices a new live dependent that it has never read", () 
   expect(plan.objects[0]?.blockers.map(({ to }) => to.name)).toEqual(["none", "kb"]);
 });
 
-test("a restart is stamped with the active revision, though commits left its workload alone", () => {
+test("a restart is stamped with the active revision, although no commit changed the workload", () => {
   const web = manifest("Deployment.apps/shop/web", {
     spec: "{ replicas: 0, template: { spec: { containers: [{ name: web, envFrom: [{ secretRef: { name: db } }] }] } } }",
   });
@@ -75,7 +75,7 @@ test("a restart is stamped with the active revision, though commits left its wor
   }
 });
 
-test("a fight whose next revert is not due stays current as time passes", () => {
+test("a fight's last activity time advances while its next revert is not due", () => {
   const settings = manifest("ConfigMap/shop/settings", { rest: "data: { x: '1' }" });
   const live = editObject(appliedAt(settings, NEW), "tuner", { data: { x: "9" } });
   const fights = { budget: 1, windowMs: 600_000, onBudget: "slow" } as const;
@@ -91,7 +91,7 @@ test("a fight whose next revert is not due stays current as time passes", () => 
   expect(replan({ ...snapshot, nowMs }).objects[0]?.nextHistory.fights.whole?.seenMs).toBe(nowMs);
 });
 
-test("an object that becomes a hook no longer counts as a change that makes hooks due", () => {
+test("an object that becomes a hook no longer counts as a change that triggers hooks", () => {
   const job = manifest("Job.batch/shop/migrate");
   const annotated = manifest("Job.batch/shop/migrate", {
     annotations: { "argocd.argoproj.io/hook": "PostSync" },
@@ -120,7 +120,7 @@ test("a held object with a timer is replanned when the timer ends, and not befor
   expect(planWith(planner, snapshot, "all").objects).toMatchObject([
     { action: "hold", requeueAtMs: endsAtMs },
   ]);
-  // The planner yields after each object that it works on.
+  // The planner yields once per replanned object, so no steps means that nothing was replanned.
   expect([...planner.planInSteps({ ...snapshot, nowMs: endsAtMs - 1 }, new Set())]).toEqual([]);
   const expired = planWith(planner, { ...snapshot, nowMs: endsAtMs }, new Set());
   expect(expired.objects[0]?.skip).toBeUndefined();

@@ -19,7 +19,7 @@ function lease(holder: string, renewTime: string): Observation {
 
 test.each<readonly [string, Observation, string]>([
   [
-    "a converged agent writes nothing, and renews its Lease",
+    "a renewed Lease counts as alive, even without recent writes",
     lease("a-1", "2026-01-01T11:59:56.000000Z"),
     "watched by a-1 as of 2026-01-01T11:59:56.000000Z",
   ],
@@ -44,7 +44,7 @@ test.each<readonly [string, Observation, string]>([
     "unwatched by  as of 2026-01-01T09:00:00Z",
   ],
   [
-    "without a Lease the write counts",
+    "without a Lease, the time is that of the last write",
     { kind: "absent" },
     "unwatched by  as of 2026-01-01T09:00:00Z",
   ],

@@ -8,7 +8,7 @@ const ID = "ConfigMap/shop/a";
 const { fights } = simulateFight(every(15_000, HOUR_MS), HOUR_MS);
 
 describe("fights in the state ConfigMap", () => {
-  test("survive a round trip, except for the time when they were last seen", () => {
+  test("survive a round trip, except for the time of the last activity", () => {
     const read = readFights(renderFights(new Map([[ID, fights]]))).get(ID);
     expect(read?.paths.get("/data/x")).toEqual({
       ...fights.paths.get("/data/x"),

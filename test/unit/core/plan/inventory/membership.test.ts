@@ -62,7 +62,7 @@ test.each([
   },
   { title: "labelled, without any ownership", live: labelled, is: false },
   { title: "with a status from its controller", live: withStatus(appliedAt(a, NEW), {}), is: true },
-])("$title: is a member: $is", ({ live, is }) => {
+])("membership of an object: $title", ({ live, is }) => {
   expect(
     isMember(live, {
       applySetId: "applyset-shop-v1",

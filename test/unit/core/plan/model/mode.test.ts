@@ -21,15 +21,18 @@ test.each<Row>([
   { stack: "create-only", kind: "enforce", own: "off", is: "off by the object" },
   { stack: "off", kind: "enforce", own: "enforce", is: "off by the stack" },
   { stack: "enforce", kind: "observe", own: "obsrve", is: "observe by the kind" },
-])("stack $stack, kind $kind, object $own: $is", ({ stack, kind, own, is }) => {
-  const annotations = own === undefined ? {} : { "lockstep.dev/mode": own };
-  const object = manifest("Deployment.apps/shop/web", { annotations });
-  const modes = new Map<string, Mode>(kind === undefined ? [] : [["Deployment.apps", kind]]);
-  const chosen = modeOf(object, { mode: stack, modes });
-  expect(`${chosen.mode} by the ${chosen.origin}`).toBe(is);
-});
+])(
+  "the effective mode for stack $stack, kind $kind and annotation $own",
+  ({ stack, kind, own, is }) => {
+    const annotations = own === undefined ? {} : { "lockstep.dev/mode": own };
+    const object = manifest("Deployment.apps/shop/web", { annotations });
+    const modes = new Map<string, Mode>(kind === undefined ? [] : [["Deployment.apps", kind]]);
+    const chosen = modeOf(object, { mode: stack, modes });
+    expect(`${chosen.mode} by the ${chosen.origin}`).toBe(is);
+  },
+);
 
-test("a kind of another group has another mode", () => {
+test("the mode of a kind does not apply to the same kind in another group", () => {
   const modes = new Map<string, Mode>([["Service.serving.knative.dev", "off"]]);
   expect(modeOf(manifest("Service/shop/web"), { mode: "enforce", modes }).mode).toBe("enforce");
 });

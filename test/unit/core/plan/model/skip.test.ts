@@ -15,7 +15,7 @@ interface Row {
   readonly is: readonly string[];
 }
 
-/** One line for the skip in effect, followed by the notes. */
+/** Formats the skip in effect (`written` if there is none), followed by its notes. */
 function brief({ labels = {}, until, rules }: Row): readonly string[] {
   const annotations = until === undefined ? {} : { "lockstep.dev/skip-until": until };
   const applied = appliedAt(manifest("ConfigMap/shop/a"));
@@ -94,7 +94,7 @@ test.each<Row>([
     rules: { allowSkip: false },
     is: ["written", `label ${SKIP} is ignored, because skipping is disabled (allowSkip: false)`],
   },
-])("$labels until $until with $rules: $is", (row) => {
+])("the skip for labels $labels, skip-until $until and rules $rules", (row) => {
   expect(brief(row)).toEqual(row.is);
 });
 

@@ -32,7 +32,7 @@ test.each([
     writes: "create",
   },
   { what: "an orphan", step: goes, writes: "delete" },
-])("$what: $writes", ({ step, writes }) => {
+])("the requests for $what are: $writes", ({ step, writes }) => {
   expect(listWrites(step).join(", ")).toBe(writes);
 });
 

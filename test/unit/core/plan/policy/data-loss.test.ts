@@ -28,7 +28,7 @@ test.each<[string, string, Partial<StackRules>, boolean]>([
   ["PersistentVolume/a", "{}", allowing("PersistentVolume"), true],
   ["Namespace/old", "{}", allowing("Namespace"), true],
   [`${CRD}/boats.sea.example`, "{}", allowing(CRD), true],
-])("removing %s %s (%#) announces a loss of data, or not", (id, spec, rules, isLoss) => {
+])("whether pruning %s %s is reported as data loss (row %#)", (id, spec, rules, isLoss) => {
   const [stays, removed] = [manifest("ConfigMap/shop/stays"), manifest(id, { spec })];
   const before = [stays, removed];
   const live = before.map((each) => appliedAt(each));

@@ -31,19 +31,19 @@ function misread(snapshot: WrittenSnapshot): string {
 
 describe("control keys on a live object that are invalid or have no effect", () => {
   test.each<{ readonly title: string; readonly snapshot: WrittenSnapshot; readonly is: string }>([
-    { title: "prune: disabled", snapshot: annotated("prune", "disabled"), is: "nothing" },
+    { title: "prune: disabled is valid", snapshot: annotated("prune", "disabled"), is: "nothing" },
     {
-      title: "prune: Disabled",
+      title: "prune: Disabled is reported as invalid",
       snapshot: annotated("prune", "Disabled"),
       is: 'annotation lockstep.dev/prune is "Disabled", expected "disabled" or none; the object is not deleted while the annotation is set',
     },
     {
-      title: "a mode",
+      title: "a mode annotation is reported as having no effect",
       snapshot: annotated("mode", "off"),
       is: 'annotation lockstep.dev/mode is "off" on the live object, where it has no effect; set it in Git',
     },
     {
-      title: "an edge, and a permission",
+      title: "the after and recreate annotations are reported as having no effect",
       snapshot: {
         git: [written],
         live: [
@@ -55,7 +55,7 @@ describe("control keys on a live object that are invalid or have no effect", () 
       is: 'annotation lockstep.dev/after is "x" on the live object, where it has no effect; set it in Git; annotation lockstep.dev/recreate is "allowed" on the live object, where it has no effect; set it in Git',
     },
     {
-      title: "a label that has to be an annotation, and the other way round",
+      title: "a label that must be an annotation is reported, and vice versa",
       snapshot: {
         git: [written],
         live: [
@@ -68,22 +68,22 @@ describe("control keys on a live object that are invalid or have no effect", () 
       is: "label lockstep.dev/revert has no effect; set it as an annotation; annotation lockstep.dev/skip-reconciliation has no effect; set it as a label",
     },
     {
-      title: "a long value with a password",
+      title: "a long value with a password is masked and shortened",
       snapshot: annotated("prune", `https://me:secret@git.example/${"x".repeat(60)}`),
       is: 'annotation lockstep.dev/prune is "https://(credentials)@git.example/xxxxx…", expected "disabled" or none; the object is not deleted while the annotation is set',
     },
     {
-      title: "in mode off",
+      title: "nothing is reported in mode off",
       snapshot: { ...annotated("mode", "on"), rules: { mode: "off" } },
       is: "nothing",
     },
     {
-      title: "a key that Git sets",
+      title: "a key that Git sets is not reported",
       snapshot: inGit(),
       is: "nothing",
     },
     {
-      title: "a key that the last applied commit set, on a held object",
+      title: "a key that the last applied commit set is not reported",
       snapshot: {
         ...inGit(),
         git: [written],

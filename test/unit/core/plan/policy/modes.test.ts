@@ -10,7 +10,7 @@ const before = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
 const drifted = manifest("ConfigMap/shop/b", { rest: "data: {x: '1'}" });
 const fresh = manifest("ConfigMap/shop/c");
 
-/** One changed object, one with drift, and one that is absent. */
+/** A stack with one changed object, one with drift, and one that is absent. */
 const written = {
   git: [changed, drifted, fresh],
   before: [before],
@@ -55,7 +55,7 @@ describe("the mode of a stack", () => {
         "skip ConfigMap/shop/c [Skipped]",
       ],
     },
-  ])("$mode", ({ mode, lines }) => {
+  ])("mode $mode plans a change, drift and a missing object", ({ mode, lines }) => {
     expect(decide(snapshotOf({ ...written, rules: { mode } })).lines).toEqual(lines);
   });
 

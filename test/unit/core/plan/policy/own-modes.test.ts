@@ -13,7 +13,7 @@ function settings(x: string, mode?: string): ReturnType<typeof manifest> {
   return manifest("ConfigMap/shop/a", { rest: `data: {x: '${x}'}`, annotations });
 }
 
-/** Has no `annotations` field unless some are given. */
+/** A manifest without labels, and without an `annotations` field unless some are given. */
 function bare(annotations?: JsonObject): Manifest {
   const { body, ...rest } = settings("1");
   const metadata = { name: "a", namespace: "shop", ...(annotations && { annotations }) };
@@ -40,7 +40,7 @@ describe("the mode of an object", () => {
     },
     { mode: "off", lines: ["skip ConfigMap/shop/a [Skipped]"] },
     { mode: "obsrve", lines: ["hold ConfigMap/shop/a: refused refused-component [Stalled]"] },
-  ])("its annotation says $mode", ({ mode, lines }) => {
+  ])("the annotation value $mode determines how drift is handled", ({ mode, lines }) => {
     const live = edited(appliedAt(settings("1"), NEW));
     expect(decide(snapshotOf({ git: [settings("1", mode)], live: [live] })).lines).toEqual(lines);
   });
@@ -72,7 +72,7 @@ describe("the mode of an object", () => {
     expect(decide(snapshot).lines).toEqual(["keep ConfigMap/shop/a [Ready]"]);
   });
 
-  test("the mode of a kind counts for that kind alone", () => {
+  test("the mode of a kind applies only to that kind", () => {
     const service = manifest("Service/shop/b", { spec: "{ports: [{port: 80}]}" });
     const snapshot = snapshotOf({
       git: [settings("2"), service],

@@ -62,7 +62,7 @@ describe("which stack owns an object", () => {
       ],
     },
     {
-      title: "Git takes it over by naming its owner",
+      title: "a take-over annotation that names the owner takes the object over",
       snapshot: { git: [takingOver], live: [ofOther] },
       lines: ["apply ConfigMap/shop/a change [ApplyingChanges]"],
     },
@@ -87,7 +87,7 @@ describe("which stack owns an object", () => {
       lines: ["apply ConfigMap/shop/a change [ApplyingChanges]"],
     },
     {
-      title: "another agent's stack with the same name keeps it if it applied this commit",
+      title: "another agent's stack with the same name keeps the object if it applied this commit",
       snapshot: { git: [takingFromTwin], live: [ofTwin] },
       lines: [heldAgain("shop")],
     },

@@ -41,6 +41,8 @@ function pruneOf(live: readonly JsonObject[], more: WrittenSnapshot = {}): reado
   return planOf(snapshot).orphans.map(({ action }) => action);
 }
 
+// Columns: metadata field, key, value, the mode if Git has the mark, and, if only the live object
+// has it, the action after a change in Git and after a removal from Git.
 describe.each(
   parseTable(`
   annotations | helm.sh/resource-policy | Keep | enforce | update | keep
@@ -65,7 +67,7 @@ describe.each(
   annotations | kluctl.io/skip-delete | 1 | enforce | update | keep
   annotations | kluctl.io/ignore | True | off | skip | keep
 `),
-)("in %s, %s: %s", (...row) => {
+)("the protection in %s, %s: %s", (...row) => {
   const [field, key = "", value = "", mode, onLive, onRemoval] = row;
   const metadata = { [field]: { [key]: value } };
   const change = { git: [settings("2")], before: [settings("1")] };
@@ -79,7 +81,7 @@ describe.each(
     expect(planOf(snapshot).objects).toMatchObject([{ drifts: [], step: undefined }]);
   });
 
-  test(`a commit then leads to: ${onLive}, and to an update without allowSkip`, () => {
+  test(`on the live object, a commit leads to ${onLive}, or to update without allowSkip`, () => {
     const actions = [true, false].map((allowSkip) => {
       const snapshot = { ...change, live: [markedByHand(metadata, OLD)], rules: { allowSkip } };
       return planOf(snapshot).objects[0]?.step === undefined ? "skip" : "update";
@@ -98,6 +100,7 @@ describe.each(
   });
 });
 
+// Columns: metadata field, key, value, part of the warning.
 test.each(
   parseTable(`
   labels | helm.sh/resource-policy | keep | set it as an annotation
@@ -136,7 +139,7 @@ test("the warning has the position of the mark", () => {
   });
 });
 
-test("the tools' records, and marks that Lockstep follows, give no warning", () => {
+test("other tools' bookkeeping keys and supported marks give no warning", () => {
   const labels = { [`${FLUX}/name`]: "a", "kapp.k14s.io/app": "1", "kluctl.io/tag-0": "a" };
   const annotations = {
     [OPTIONS]: "ServerSideApply=true, Prune=false",
@@ -151,7 +154,7 @@ test("the tools' records, and marks that Lockstep follows, give no warning", () 
   expect(findMarkWarnings({ metadata: { labels, annotations } })).toEqual([]);
 });
 
-test("a mark does not lift observe, and lockstep.dev/mode overrides it", () => {
+test("a mark does not override mode observe, and lockstep.dev/mode overrides the mark", () => {
   const annotations = { [`${FLUX}/ssa`]: "IfNotPresent" };
   expect(modeOf(settings("1", { annotations }), rulesOf({ mode: "observe" })).mode).toBe("observe");
   const enforced = { annotations: { ...annotations, "lockstep.dev/mode": "enforce" } };

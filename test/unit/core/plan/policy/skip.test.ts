@@ -32,34 +32,34 @@ describe("a skipped object", () => {
     readonly again?: number;
   }>([
     {
-      title: "with drift",
+      title: "has its drift reported and not reverted",
       live: edited(labelled(applied, SKIP)),
       line: "skip ConfigMap/shop/a: Skipped + changed /data/x by kubectl-edit skipped [Skipped]",
     },
     {
-      title: "without drift: the label itself is none",
+      title: "does not have its skip label reported as drift",
       live: labelled(applied, SKIP),
       line: "skip ConfigMap/shop/a: Skipped [Skipped]",
     },
     {
-      title: "until a future time",
+      title: "is requeued for a skip-until time in the future",
       live: labelled(applied, SKIP, "1970-01-01T01:00:00Z"),
       line: "skip ConfigMap/shop/a: Skipped [Skipped]",
       again: 3_600_000,
     },
     {
-      title: "until a past time",
+      title: "is reverted once its skip-until time has passed",
       live: edited(labelled(applied, SKIP, "1970-01-01T00:00:01Z")),
       line: "revert ConfigMap/shop/a: SkipIgnored + changed /data/x by kubectl-edit reverted [Ready]",
     },
     {
-      title: "with allowSkip: false",
+      title: "is reverted with allowSkip: false",
       live: edited(labelled(applied, SKIP)),
       rules: { allowSkip: false },
       line: "revert ConfigMap/shop/a: SkipIgnored + changed /data/x by kubectl-edit reverted [Ready]",
     },
     {
-      title: "with a value other than true",
+      title: "is reverted if the label's value is not exactly true",
       live: edited(labelled(applied, { "lockstep.dev/skip-reconciliation": "True" })),
       line: "revert ConfigMap/shop/a: SkipIgnored + changed /data/x by kubectl-edit reverted [Ready]",
     },

@@ -67,7 +67,7 @@ test.each<{
     lines: [],
   },
   {
-    title: "a reference of another stack in Git keeps it",
+    title: "a reference in another stack's manifests holds the prune",
     snapshot: {
       git: [other],
       live: [kept, live],

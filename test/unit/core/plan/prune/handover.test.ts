@@ -28,7 +28,10 @@ function ingress(name: string, host: string) {
 
 const SERVING = { observedGeneration: 1, readyReplicas: 1 };
 
-/** Git is applied, and none of its workloads has a ready pod. */
+/**
+ * A snapshot in which the manifests of `git` are applied but have no ready pod, and those of
+ * `dropped` are still live.
+ */
 function snapshotAfter(git, dropped, { status = SERVING, before = dropped } = {}) {
   const live = [
     ...git.map((each) => withStatus(appliedAt(each, NEW), { observedGeneration: 1 })),
@@ -51,7 +54,7 @@ test.each([
   ["of another kind", "hold", [web, workload("new", { app: "web" }, {}, "StatefulSet")]],
   ["with the same labels", "hold", [workload("new", { app: "web", track: "old" })]],
   ["that is unrelated", "prune", [web, workload("new", { app: "cart" })]],
-])("beside an unready workload %s, the action for a dropped one is %s", (_, action, git) => {
+])("with an unready new workload %s, the action for the dropped one is %s", (_, action, git) => {
   expect(actionsOf(snapshotAfter(git, [old]))).toEqual([action]);
 });
 
@@ -72,7 +75,7 @@ test.each([
   ["shop.example", ["hold", "hold", "hold"]],
   ["other.example", ["prune", "prune", "hold"]],
 ])(
-  "an Ingress, Service and workload that are all renamed, with the host %s: %j",
+  "renaming an Ingress, its Service and its workload with the host %s gives the actions %j",
   (host, actions) => {
     const git = [
       ingress("shop", host),
@@ -89,7 +92,7 @@ test.each([
   [undefined, "hold"],
   ["192.0.2.1", "prune"],
 ])(
-  "beside a pending LoadBalancer that asks for the address %s, the action is %s",
+  "with a pending LoadBalancer that requests the address %s, the action for the old one is %s",
   (address, action) => {
     const [before, after] = ["old", "new"].map((name) =>
       service(name, { app: "web" }, { type: "LoadBalancer", loadBalancerIP: address }),

@@ -30,7 +30,7 @@ describe("the prune limit", () => {
     { title: "both limits are exceeded", stay: 5, go: 11, isBraked: true },
     { title: "the percentage is not exceeded", stay: 60, go: 11, isBraked: false },
     { title: "the count is not exceeded", stay: 1, go: 10, isBraked: false },
-  ])("$title: removing $go and keeping $stay", ({ stay, go, isBraked }) => {
+  ])("holds the prune only if both limits are exceeded: $title", ({ stay, go, isBraked }) => {
     const git = rest.slice(0, stay);
     const lines = orphansOf({ git, live: live(...git, ...many.slice(0, go)) });
     expect(lines).toHaveLength(go);
@@ -43,7 +43,7 @@ describe("the prune limit", () => {
     ]);
   });
 
-  test("only a confirmation of the current revision lifts it", () => {
+  test("only a confirmation of the current revision lifts the limit", () => {
     const snapshot = { git: [], live: live(settings) };
     const held = orphansOf({ ...snapshot, confirmedPrune: "1".repeat(40) });
     expect(held).toEqual([expect.stringContaining("hold orphan")]);

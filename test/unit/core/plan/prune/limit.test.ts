@@ -28,6 +28,7 @@ test.each([
   },
 );
 
+// An object that is replaced by one with another hash or version suffix does not count as removed.
 test.each([
   ["Secret", ["a-2b4c5d6f7g", "a-8h9k2m4t5b"], ["a-6c7d8f9g2h"], "prune"],
   ["ConfigMap", ["a-v1", "b-1.2.0", "c-3fa9c1"], ["a-v2", "b-1.3.0", "c-77be02"], "prune"],
@@ -37,13 +38,16 @@ test.each([
   ["ConfigMap", ["tenant-1", "tenant-2"], ["tenant-3"], "hold"],
   ["ConfigMap", ["tenant-1", "tenant-2"], ["tenant-2"], "hold"],
   ["StatefulSet.apps", ["db-1"], ["db-2"], "hold"],
-])("at a limit of none, a %s change from %j to %j: %s", (kind, before, after, action) => {
-  const [live, git] = [before, after].map((names) =>
-    names.map((name) => manifest(`${kind}/shop/${name}`)),
-  );
-  const prune = { isEnabled: true, objectsMax: 0, percentMax: 0, unprotected: new Set() };
-  const { plan } = decide(
-    snapshotOf({ git, live: live.map((each) => appliedAt(each, NEW)), rules: { prune } }),
-  );
-  expect(new Set(plan.orphans.map((each) => each.action))).toEqual(new Set([action]));
-});
+])(
+  "with a limit of zero, replacing the %s objects %j with %j leads to %s",
+  (kind, before, after, action) => {
+    const [live, git] = [before, after].map((names) =>
+      names.map((name) => manifest(`${kind}/shop/${name}`)),
+    );
+    const prune = { isEnabled: true, objectsMax: 0, percentMax: 0, unprotected: new Set() };
+    const { plan } = decide(
+      snapshotOf({ git, live: live.map((each) => appliedAt(each, NEW)), rules: { prune } }),
+    );
+    expect(new Set(plan.orphans.map((each) => each.action))).toEqual(new Set([action]));
+  },
+);

@@ -53,19 +53,19 @@ function orphansOf(snapshot: WrittenSnapshot): readonly string[] {
 
 const settingsLive = appliedAt(settings, NEW);
 
-describe("what becomes of what Git no longer has", () => {
+describe("an object that is removed from Git", () => {
   test.each<{
     readonly title: string;
     readonly snapshot: WrittenSnapshot;
     readonly lines: readonly string[];
   }>([
     {
-      title: "it is deleted",
+      title: "is deleted",
       snapshot: { git: [other], live: live(other, settings) },
       lines: ["delete orphan ConfigMap/shop/settings: removed from Git"],
     },
     {
-      title: "dependents are deleted before their targets",
+      title: "is deleted after its dependents",
       snapshot: { git: [other], live: live(other, db, web) },
       lines: [
         "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which must be pruned first",
@@ -73,7 +73,7 @@ describe("what becomes of what Git no longer has", () => {
       ],
     },
     {
-      title: "a terminating dependent is waited for, and its finalizers are named",
+      title: "waits for a terminating dependent, whose finalizers are named",
       snapshot: {
         git: [other],
         live: [...live(other, db), terminating(appliedAt(web, NEW), ["example.com/hold"])],
@@ -84,7 +84,7 @@ describe("what becomes of what Git no longer has", () => {
       ],
     },
     {
-      title: "waves are deleted in reverse order, regardless of objects that stay",
+      title: "is deleted after the orphans of later waves",
       snapshot: { git: [other], live: live(other, first, second) },
       lines: [
         "hold orphan ConfigMap/shop/first: waits for ConfigMap/shop/second, which must be pruned first",
@@ -92,40 +92,41 @@ describe("what becomes of what Git no longer has", () => {
       ],
     },
     {
-      title: "a wave that stays does not hold an earlier one",
+      title: "does not wait for a later wave that stays in Git",
       snapshot: { git: [second], live: live(first, second) },
       lines: ["delete orphan ConfigMap/shop/first: removed from Git"],
     },
     {
-      title: "a dependent in Git holds it, and is named",
+      title: "is held by a dependent in Git, which is named",
       snapshot: { git: [web, other], live: live(db, web, other) },
       lines: [
         "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which depends on it in Git (annotation:lockstep.dev/after)",
       ],
     },
     {
-      title: "so does a structural reference",
+      title: "is held by a structural reference in Git",
       snapshot: { git: [user], live: live(user, settings) },
       lines: [
         "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which depends on it in Git (structure:ConfigMap)",
       ],
     },
     {
-      title: "it is held until the change that drops its use is applied",
+      title: "is held until the change that drops its use is applied",
       snapshot: { git: [freed], before: [user], live: [appliedAt(user), settingsLive] },
       lines: [
         "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which still depends on it (structure:ConfigMap)",
       ],
     },
     {
-      title: "and until that change has rolled out, because old pods may use it",
+      title:
+        "is held until the change that drops its use has rolled out, because old pods may use it",
       snapshot: { git: [freed], live: [appliedAt(freed, NEW), settingsLive] },
       lines: [
         "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which may use it until its rollout completes",
       ],
     },
     {
-      title: "prune: disabled on the object",
+      title: "is kept with the annotation prune: disabled",
       snapshot: {
         git: [other],
         live: [...live(other), annotated(settingsLive, { "lockstep.dev/prune": "disabled" })],
@@ -135,7 +136,7 @@ describe("what becomes of what Git no longer has", () => {
       ],
     },
     {
-      title: "another tool's mark against pruning",
+      title: "is kept with another tool's prune protection",
       snapshot: {
         git: [other],
         live: [
@@ -150,7 +151,7 @@ describe("what becomes of what Git no longer has", () => {
       ],
     },
     {
-      title: "protected kinds are kept",
+      title: "is kept if its kind is protected",
       snapshot: { git: [other], live: live(other, claim, namespace) },
       lines: [
         "keep orphan Namespace/shop: a Namespace is only pruned when prune.allowKinds lists Namespace",
@@ -158,7 +159,7 @@ describe("what becomes of what Git no longer has", () => {
       ],
     },
     {
-      title: "unless the configuration allows the kind",
+      title: "is deleted if the configuration allows its protected kind",
       snapshot: {
         git: [other],
         live: live(other, claim),
@@ -174,7 +175,7 @@ describe("what becomes of what Git no longer has", () => {
       lines: ["delete orphan PersistentVolumeClaim/shop/data: removed from Git"],
     },
     {
-      title: "pruning is off",
+      title: "is kept if pruning is off",
       snapshot: {
         git: [other],
         live: live(other, settings),
@@ -185,12 +186,12 @@ describe("what becomes of what Git no longer has", () => {
       lines: ["keep orphan ConfigMap/shop/settings: pruning is off (prune.enabled)"],
     },
     {
-      title: "mode observe keeps it",
+      title: "is kept in mode observe",
       snapshot: { git: [other], live: live(other, settings), rules: { mode: "observe" } },
       lines: ["keep orphan ConfigMap/shop/settings: mode observe disables pruning"],
     },
     {
-      title: "an object that moves to another stack is kept",
+      title: "is kept if it moves to another stack",
       snapshot: {
         git: [other],
         live: live(other, settings),
@@ -199,7 +200,7 @@ describe("what becomes of what Git no longer has", () => {
       lines: ["keep orphan ConfigMap/shop/settings: it is moving to stack billing"],
     },
     {
-      title: "it is held while another stack's manifests are not loaded",
+      title: "is held while another stack's manifests are not loaded",
       snapshot: {
         git: [other],
         live: live(other, settings),
@@ -210,7 +211,7 @@ describe("what becomes of what Git no longer has", () => {
       ],
     },
     {
-      title: "a kind that cannot be listed",
+      title: "is held while any kind cannot be listed",
       snapshot: {
         git: [other],
         live: live(other, settings),
@@ -221,14 +222,14 @@ describe("what becomes of what Git no longer has", () => {
       ],
     },
     {
-      title: "a file that does not parse may be its manifest",
+      title: "is held while a file does not parse, because that may be its manifest",
       snapshot: { git: [other], live: live(other, settings), unparsed: ["settings.yaml:1:4"] },
       lines: [
         "hold orphan ConfigMap/shop/settings: settings.yaml:1:4 was not read and may still define this object; fix it, or list it in .lockstepignore",
       ],
     },
     {
-      title: "a rejected delete waits for its retry time",
+      title: "is held until the retry time of a rejected delete",
       snapshot: {
         git: [other],
         live: live(other, settings),

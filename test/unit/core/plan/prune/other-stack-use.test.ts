@@ -62,53 +62,53 @@ describe("an orphan waits for objects that use it in another stack's last pass",
     readonly waits: string | undefined;
   }>([
     {
-      title: "by a structural reference",
+      title: "a structural reference holds the prune",
       sees: [ofSet(appliedAt(user, NEW), "applyset-billing-v1")],
       waits:
         "Deployment.apps/shop/user in stack billing, which still depends on it (structure:ConfigMap)",
     },
     {
-      title: "by an annotation",
+      title: "an annotation holds the prune",
       sees: [ofSet(appliedAt(annotated, NEW), "applyset-billing-v1")],
       waits:
         "ConfigMap/elsewhere/user in stack billing, which still depends on it (annotation:lockstep.dev/after)",
     },
     {
-      title: "by an association",
+      title: "an association holds the prune",
       orphan: appliedAt(database, NEW),
       sees: [ofSet(appliedAt(kibana, NEW), "applyset-billing-v1")],
       waits:
         "Kibana/shop/kb in stack billing, which still depends on it (association:spec.elasticsearchRef)",
     },
     {
-      title: "under an earlier name of that stack",
+      title: "a dependent under an earlier name of that stack holds the prune",
       sees: [ofSet(appliedAt(annotated, NEW), "applyset-invoices-v1")],
       waits:
         "ConfigMap/elsewhere/user in stack billing, which still depends on it (annotation:lockstep.dev/after)",
     },
     {
-      title: "by an unfinished rollout",
+      title: "an unfinished rollout holds the prune",
       sees: [ofSet(appliedAt(freed, NEW), "applyset-billing-v1")],
       waits:
         "Deployment.apps/shop/user in stack billing, which may use it until its rollout completes",
     },
     {
-      title: "not by a finished Job",
+      title: "a finished Job does not hold the prune",
       sees: [ofSet(withStatus(appliedAt(job, NEW), DONE), "applyset-billing-v1")],
       waits: undefined,
     },
     {
-      title: "not by pods of another namespace",
+      title: "a workload in another namespace does not hold the prune",
       sees: [ofSet(appliedAt(elsewhere, NEW), "applyset-billing-v1")],
       waits: undefined,
     },
     {
-      title: "not by its wave",
+      title: "a sync wave does not hold the prune",
       sees: [ofSet(appliedAt(waved, NEW), "applyset-billing-v1")],
       waits: undefined,
     },
     {
-      title: "not by an object that belongs to a third stack",
+      title: "an object of a third stack does not hold the prune",
       sees: [ofSet(appliedAt(user, NEW), "applyset-somebody-v1")],
       waits: undefined,
     },
@@ -150,7 +150,7 @@ describe("orphans of two stacks that depend on each other", () => {
       line: /^delete orphan ConfigMap\/shop\/a: removed from Git; it is pruned before ConfigMap\/shop\/b, which wait/,
     },
     {
-      title: "the second waits for it",
+      title: "the one with the higher key waits",
       own: b,
       theirs: [a],
       knows: { waiting: new Map([[A, [B]]]) },
@@ -164,14 +164,14 @@ describe("orphans of two stacks that depend on each other", () => {
       line: /^hold orphan/,
     },
     {
-      title: "nor while the other also waits for a third object",
+      title: "neither is deleted while the other also waits for a third object",
       own: a,
       theirs: [b, c],
       knows: { waiting: new Map([[B, [A, C]]]) },
       line: /^hold orphan/,
     },
     {
-      title: "a dependent of the cycle is deleted before it",
+      title: "the cycle waits for an orphan that depends on it",
       own: a,
       theirs: [b, c],
       knows: {
@@ -183,14 +183,14 @@ describe("orphans of two stacks that depend on each other", () => {
       line: /^hold orphan/,
     },
     {
-      title: "nor when Git has the other one again",
+      title: "neither is deleted if Git has the other one again",
       own: a,
       theirs: [b],
       knows: { waiting: new Map([[B, [A]]]), keys: new Set([B]), manifests: [b] },
       line: /^hold orphan/,
     },
     {
-      title: "nor while the other stack's manifests are not loaded",
+      title: "neither is deleted while the other stack's manifests are not loaded",
       own: a,
       theirs: [b],
       knows: { waiting: new Map([[B, [A]]]), keys: undefined },
@@ -210,12 +210,12 @@ test("other stacks' objects are not read for an orphan that is kept anyway", () 
   const unseen: OtherStack = {
     ...billing(),
     get rollouts(): never {
-      throw new Error("somebody looked");
+      throw new Error("rollouts were read");
     },
   };
   const claim = appliedAt(manifest("PersistentVolumeClaim/shop/data"), NEW);
   const snapshot = { git: [other], live: [appliedAt(other, NEW), claim], otherStacks: [unseen] };
   expect(decide(snapshotOf(snapshot)).lines.at(-1)).toMatch(/^keep orphan PersistentVolumeClaim/);
   const free = { ...snapshot, live: [...snapshot.live, settingsLive] };
-  expect(() => decide(snapshotOf(free))).toThrow("somebody looked");
+  expect(() => decide(snapshotOf(free))).toThrow("rollouts were read");
 });

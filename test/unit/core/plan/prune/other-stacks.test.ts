@@ -22,7 +22,7 @@ const SETTINGS = "ConfigMap/shop/settings";
 const settingsLive = appliedAt(settings, NEW);
 const live = [appliedAt(other, NEW), settingsLive];
 
-/** The queries about other stacks, and the plans of the orphans. */
+/** The queries about other stacks, followed by the plan lines of the orphans. */
 function linesOf(snapshot: WrittenSnapshot, answers: QueryResults = {}): readonly string[] {
   const { asked, lines } = decide(snapshotOf(snapshot), answers);
   return [
@@ -64,7 +64,7 @@ describe("the repositories of other stacks are checked", () => {
       lines: [ASKED, UNKNOWN],
     },
     {
-      title: "and is not checked again for a while",
+      title: "not again within 30 s for a stack whose manifests are not loaded",
       snapshot: {
         live,
         otherStacks: [billing({ keys: undefined })],
@@ -73,7 +73,7 @@ describe("the repositories of other stacks are checked", () => {
       lines: [UNKNOWN],
     },
     {
-      title: "and is then checked again",
+      title: "again after 30 s for a stack whose manifests are not loaded",
       snapshot: {
         live,
         otherStacks: [billing({ keys: undefined })],
@@ -89,7 +89,7 @@ describe("the repositories of other stacks are checked", () => {
       ],
     },
     {
-      title: "nor for an orphan that is held for another reason",
+      title: "never for an orphan that is held for another reason",
       snapshot: {
         live,
         otherStacks: [billing({ keys: undefined })],

@@ -71,7 +71,7 @@ test.each([
   expect(plan.orphans).toMatchObject([{ action }]);
 });
 
-test("a user from an earlier pass holds without a request", () => {
+test("a consuming pod found in an earlier pass holds the prune without another query", () => {
   const user = { key: keyFrom("Pod/shop/user"), uid: "1" };
   const podUsers = new Map([[keyFrom("ConfigMap/shop/old"), user]]);
   const { plan, asked } = decide({ ...snapshotWith(manifest("ConfigMap/shop/old")), podUsers });
@@ -79,7 +79,7 @@ test("a user from an earlier pass holds without a request", () => {
   expect(asked.filter((line) => line.includes("pods"))).toEqual([]);
 });
 
-test("a pod keeps the binding of a dropped ServiceAccount, but not a revoked one", () => {
+test("a pod holds a RoleBinding that is dropped with its ServiceAccount, but not one dropped alone", () => {
   const binding = manifest("RoleBinding.rbac.authorization.k8s.io/shop/read", {
     rest: "subjects: [{kind: ServiceAccount, name: runner}]",
   });
@@ -89,7 +89,7 @@ test("a pod keeps the binding of a dropped ServiceAccount, but not a revoked one
   expect(decide(snapshotWith(binding), { pods }).plan.orphans).toMatchObject([{ action: "prune" }]);
 });
 
-test("a workload goes before a ConfigMap that its pods use, whatever the annotated order", () => {
+test("a workload is pruned before a ConfigMap that its pods use, whatever the annotated order", () => {
   const config = manifest("ConfigMap/shop/old", { after: "Deployment.apps/web@exists" });
   const web = manifest("Deployment.apps/shop/web", { spec: JSON.stringify({ template }) });
   const { plan } = decide(snapshotWith(config, web), { pods: [object("Pod", MOUNT)] });
@@ -102,11 +102,14 @@ test("a workload goes before a ConfigMap that its pods use, whatever the annotat
 test.each([
   ["may not be listed", "hold", "forbidden"],
   ["do not use it", "prune", []],
-])("beside an unrelated change, if pods %s, the action is %s", (_, action, pods) => {
-  const [before, after] = ["a", "b"].map((tag) =>
-    manifest("Job.batch/shop/task", { labels: { tag } }),
-  );
-  const live = [appliedAt(before), appliedAt(manifest("ConfigMap/shop/old"))];
-  const { plan } = decide(snapshotOf({ git: [after], before: [before], live }), { pods });
-  expect(plan.orphans).toMatchObject([{ action }]);
-});
+])(
+  "during an unrelated change, if pods %s, the action for a dropped ConfigMap is %s",
+  (_, action, pods) => {
+    const [before, after] = ["a", "b"].map((tag) =>
+      manifest("Job.batch/shop/task", { labels: { tag } }),
+    );
+    const live = [appliedAt(before), appliedAt(manifest("ConfigMap/shop/old"))];
+    const { plan } = decide(snapshotOf({ git: [after], before: [before], live }), { pods });
+    expect(plan.orphans).toMatchObject([{ action }]);
+  },
+);

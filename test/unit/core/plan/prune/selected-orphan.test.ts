@@ -15,7 +15,7 @@ const judge = manifest("ValidatingWebhookConfiguration.admissionregistration.k8s
 });
 
 test.each([
-  ["a budget", [budget]],
+  ["a PodDisruptionBudget", [budget]],
   ["a webhook", [service, judge]],
 ])("an orphan is pruned although %s in Git selects its pods", (_name, git) => {
   const live = [...git.map((each) => appliedAt(each, NEW)), appliedAt(old, OLD)];

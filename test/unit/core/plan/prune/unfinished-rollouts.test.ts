@@ -20,7 +20,9 @@ const workloads = ["a", "b", "c"].map((name) =>
 const slow = manifest("Kibana/shop/slow", { spec: "version: 9.1.0" });
 const orphan = appliedAt(manifest("ConfigMap/shop/settings"), NEW);
 
-/** The fresh reads that are queried, and the orphan's plan. */
+/**
+ * The rollout queries and the orphan's plan line, when `live` is the state of the Kibana `slow`.
+ */
 function linesBeside(live: JsonObject): readonly string[] {
   const running = workloads.map((each) => runningAt(each, NEW, "9.1.0"));
   const snapshot = snapshotOf({ git: [...workloads, slow], live: [...running, live, orphan] });
@@ -89,7 +91,7 @@ test.each([
   ],
   ["pods that cannot be listed", "ConfigMap", "hold", { pods: "unreadable" }],
   [
-    "a version that runs elsewhere",
+    "a running version but no visible pods",
     "ConfigMap",
     "hold",
     { spec: "version: 1.0.0", status: { version: "1.0.0" } },
@@ -105,9 +107,10 @@ test.each([
   ["only other pods", "Service", "prune", { pods: [pod("web-0")] }],
   ["a URL that names it", "Service", "hold", { spec: "url: 'amqp://old.shop:5672'" }],
 ])(
-  "beside an unready custom resource with %s, the action for a dropped %s is %s",
+  "while a custom resource is unready with %s, the action for a dropped %s is %s",
   (...[, kind, action, given]) => {
-    // The builder gives only Elastic groups a status subresource.
+    // The group is an Elastic one, because the snapshot builder gives no other custom kind a status
+    // subresource.
     const queue = manifest("Queue.queue.k8s.elastic.co/shop/orders", {
       spec: given.spec ?? "size: 2",
     });

@@ -31,7 +31,7 @@ const WEB = manifest("Deployment.apps/shop/web", {
 });
 const DB = keyFrom("Secret/shop/db");
 
-/** Readable digests. */
+/** Content keys with readable digests: `k.<content>`. */
 const KEYS: ContentKeys = {
   digest: (object) => `k.${contentOf(object)}`,
   isSame: (object, written) => written === `k.${contentOf(object)}`,
@@ -53,12 +53,15 @@ function sources(content: string): ConfigSourceView {
 
 interface Told {
   readonly action: string;
-  /** The kind of write to the workload, or empty. */
+  /** The reason for the write to the workload, or empty if there is none. */
   readonly step: string;
   readonly restart: string;
 }
 
-/** Plans one pass a minute, one for each content of the Secret. No step is executed. */
+/**
+ * Plans one pass a minute, one for each content of the Secret. No step is executed. The content
+ * `(unlabelled)` removes the Secret's watch label.
+ */
 function snapshotOn(
   contents: readonly string[],
   start: { readonly live: JsonObject; readonly rules: Partial<StackRules> } & Pick<
@@ -140,25 +143,25 @@ describe("a changed Secret of a workload that is not written", () => {
       live: appliedAt(WEB, NEW),
       rules: { mode: "observe" },
     });
-    // A list by label does not tell whether the Secret is gone or without its label.
+    // A list by label cannot distinguish a deleted Secret from an unlabelled one.
     expect(told.map(({ restart }) => restart)).toEqual(["", "", OBSERVED, OBSERVED]);
   });
 
   test.each([
     {
-      what: "create-only",
+      what: "in mode create-only",
       rules: { mode: "create-only" } as const,
       says: "in mode create-only",
       action: "keep",
     },
     {
-      what: "enforce, suspended",
+      what: "in a suspended stack",
       rules: {},
       more: { isSuspended: true },
       says: "while the stack is suspended",
       action: "restart",
     },
-  ])("$what", ({ action, more = {}, rules, says }) => {
+  ])("$what: the restart is reported and not performed", ({ action, more = {}, rules, says }) => {
     const told = snapshotOn(["one", "two", "two"], { live: appliedAt(WEB, NEW), rules, ...more });
     expect(told.at(-1)).toMatchObject({
       action,
@@ -176,13 +179,16 @@ describe("a changed Secret of a workload that is not written", () => {
       },
     ],
     [true, { action: "restart", step: "restart", restart: "its pods restart now" }],
-  ])("a single pass (%s) does not wait for further changes", (isOnlySnapshot, told) => {
-    const live = carrying("one");
-    const [first] = snapshotOn(["two"], { live, rules: {}, isSinglePass: isOnlySnapshot });
-    expect(first).toEqual({ ...told, restart: `${told.restart}: Secret/shop/db changed` });
-  });
+  ])(
+    "only a single pass restarts without waiting for further changes (isSinglePass: %s)",
+    (isOnlySnapshot, told) => {
+      const live = carrying("one");
+      const [first] = snapshotOn(["two"], { live, rules: {}, isSinglePass: isOnlySnapshot });
+      expect(first).toEqual({ ...told, restart: `${told.restart}: Secret/shop/db changed` });
+    },
+  );
 
-  test("a skipped workload", () => {
+  test("a skipped workload reports the restart and is not written", () => {
     const live = appliedAt(WEB, NEW);
     const skipped = applyObject(
       live,

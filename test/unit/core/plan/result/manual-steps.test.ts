@@ -20,6 +20,7 @@ const STATUSES: Readonly<Record<string, JsonObject>> = {
 
 const ON_DELETE = "updateStrategy: {type: OnDelete}";
 
+// Columns: kind, extra spec, the states of pods db-0, db-1, …, phase, and the pod to delete.
 test.each([
   ["StatefulSet", "", "ready crashing", "Stalled", "db-1"],
   ["StatefulSet", "", "unschedulable ready", "Stalled", "db-0"],
@@ -37,7 +38,7 @@ test.each([
   ["StatefulSet", ON_DELETE, "crashing ready", "ApplyingChanges", "db-0"],
   ["DaemonSet", ON_DELETE, "ready", "ApplyingChanges", "db-0"],
   ["DaemonSet", "", "crashing", "ApplyingChanges", undefined],
-])("a %s {%s} with old pods that are %s is %s, and names %s", (...row) => {
+])("a %s {%s} whose old pods are %s has the phase %s, and the pod to delete is %s", (...row) => {
   const [kind, spec, states, phase, name] = row;
   const git = manifest(`${kind}.apps/shop/db`, {
     annotations: { "deprecated.daemonset.template.generation": "2" },

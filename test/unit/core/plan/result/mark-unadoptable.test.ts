@@ -17,7 +17,7 @@ interface Row {
 const ROLE = "Role.rbac.authorization.k8s.io/shop/a";
 
 test.each<Row>([
-  { what: "a value of Git", reason: undefined },
+  { what: "a value that Git sets", reason: undefined },
   { what: "a Secret", id: "Secret/shop/a", reason: "secret" },
   { what: "ignored drift of a Secret", id: "Secret/shop/a", action: "ignored", reason: undefined },
   { what: "a Role", id: ROLE, reason: "rights" },
@@ -27,10 +27,10 @@ test.each<Row>([
     includesRights: true,
     reason: undefined,
   },
-  { what: "another owner", drift: { class: "coowned" }, reason: undefined },
+  { what: "a co-owned field", drift: { class: "coowned" }, reason: undefined },
   { what: "a deleted object", drift: { class: "missing", path: "" }, reason: "missing-object" },
 ])(
-  "$what: $reason",
+  "the reason why drift cannot be adopted, for $what, is $reason",
   ({ id = "ConfigMap/shop/a", drift, action = "open", includesRights, reason }) => {
     const planned: PlannedDrift = { drift: driftOf(id, drift), action };
     const of = { manifest: manifest(id), includesRights: includesRights === true };

@@ -83,7 +83,7 @@ function since(reading: RolloutStatus, seconds: number): Partial<ObjectHistory> 
   return { progress: { fingerprint, sinceMs: NOW_MS - seconds * 1_000 } };
 }
 
-/** `Stalled ImagePullBackOff x-0, HealthUnknown, look again in 600 s`. */
+/** Formats a decision as `<phase> <cause> <pod>, <conditions>, look again in <requeue delay> s`. */
 function brief({ phase, cause, conditions, requeueAtMs }: PhaseDecision): string {
   return [
     cause === undefined ? phase : `${phase} ${cause.reason}${cause.pod && ` ${cause.pod}`}`,
@@ -176,7 +176,7 @@ describe("the phase that follows from the rollout", () => {
       phase: "ApplyingChanges, look again in 600 s",
     },
     {
-      title: "a kind that never writes status, at first",
+      title: "a kind that never writes status, in the first pass",
       seen: { rollout: silent },
       phase: "ApplyingChanges, look again in 60 s",
     },
@@ -186,7 +186,7 @@ describe("the phase that follows from the rollout", () => {
       phase: "ApplyingChanges, look again in 1 s",
     },
     {
-      title: "a kind that never writes status, after it",
+      title: "a kind that never writes status, after the grace period",
       seen: { rollout: silent, history: since(silent, 60) },
       phase: "Ready, HealthUnknown",
     },
@@ -214,13 +214,16 @@ describe("the phase that follows from the rollout", () => {
   test.each([
     [10, "ApplyingChanges"],
     [11, "Stalled"],
-  ])("a failure that was written %i s before the first pass: %s", (seconds, phase) => {
-    const time = new Date(NOW_MS - seconds * 1_000).toISOString();
-    const members = `{metadata: {managedFields: [{time: "${time}"}]}, status: {phase: Failed}}`;
-    expect(
-      phaseOf({ rollout: readingOf(liveObject("Boat.sea.example/shop/x", members)) }).phase,
-    ).toBe(phase);
-  });
+  ])(
+    "a failure that was written %i s before the first pass gives the phase %s",
+    (seconds, phase) => {
+      const time = new Date(NOW_MS - seconds * 1_000).toISOString();
+      const members = `{metadata: {managedFields: [{time: "${time}"}]}, status: {phase: Failed}}`;
+      expect(
+        phaseOf({ rollout: readingOf(liveObject("Boat.sea.example/shop/x", members)) }).phase,
+      ).toBe(phase);
+    },
+  );
 
   test("a rollout is requeued at the stack's progress deadline", () => {
     const { requeueAtMs } = phaseOf({ rollout: rolling });

@@ -20,6 +20,7 @@ const REFUSED: DryRunResult = {
   error: { code: "invalid", message: "", retry: "after-change" },
 };
 
+// `taken` is a reverted path. `rolls` is whether the write restarts pods, or undefined if unknown.
 test.each([
   { what: "nothing differs", live: WEB, answer: accepted(WEB), rolls: false },
   { what: "the template differs", live: WEB, answer: accepted(NEWER), rolls: true },
@@ -38,15 +39,15 @@ test.each([
     taken: "/spec/paused",
     rolls: false,
   },
-  { what: "the dry run was refused", live: WEB, answer: REFUSED, rolls: undefined },
+  { what: "the dry run was rejected", live: WEB, answer: REFUSED, rolls: undefined },
   { what: "there was no dry run", live: WEB, answer: undefined, rolls: undefined },
   {
-    what: "it runs no pods",
+    what: "the object runs no pods",
     live: settings("a", {}),
     answer: accepted(settings("a", {})),
     rolls: undefined,
   },
-])("$what → $rolls", ({ live, answer, taken, rolls }) => {
+])("if $what, the result is $rolls", ({ live, answer, taken, rolls }) => {
   const id = idOf(live);
   const key = objectKey(id);
   const ref = { id, apiVersion: "v1" };
@@ -67,7 +68,7 @@ function partitioned(partition: number, replicas: number): JsonObject {
   return { replicas, updateStrategy: { type: "RollingUpdate", rollingUpdate } };
 }
 
-/** A workload of a kind with these settings, and a pod template. */
+/** A workload of this kind, with extra spec fields and a pod spec. */
 function workload(kind: string, settingsOf: JsonObject, pod: JsonObject): JsonObject {
   return { ...deployment("web", { spec: settingsOf, pod }), kind };
 }
@@ -88,7 +89,7 @@ test.each([
   { kind: "DaemonSet", live: {}, git: {}, taken: [], rolls: true },
   { kind: "DaemonSet", live: ON_DELETE, git: {}, taken: [], rolls: false },
 ] as const)(
-  "$kind with live $live, Git $git and reverted $taken: plan and drift report say that pods are replaced: $rolls",
+  "plan and drift report agree on pod replacement ($rolls) for a $kind with live $live, Git $git and reverted paths $taken",
   ({ kind, live, git, taken, rolls }) => {
     const object = workload(kind, live, OLD_POD);
     const id = idOf(object);

@@ -58,16 +58,16 @@ describe("the warning about a rule that matches no path", () => {
       { path: "/spec/replicas", names: ["wob*"] },
       "ignore /spec/replicas: has no effect: no object in the stack matches its kinds and names",
     ],
-  ])("%o", (rule, text) => {
+  ])("is given for the ignore rule %o", (rule, text) => {
     expect(lints(ignore(rule))).toEqual([text]);
   });
 
   test.each<[string, Partial<IgnoreRule>]>([
-    ["a path of Git", { path: "/spec/replicas" }],
-    ["a default of the cluster", { path: "/spec/paused" }],
+    ["a path that Git sets", { path: "/spec/replicas" }],
+    ["a path that the API server defaults", { path: "/spec/paused" }],
     ["an item of a list", { path: "/spec/template/spec/containers/*/image" }],
-    ["a key that may come", { path: "/metadata/annotations/tuner.io~1*" }],
-    ["one that is over", { path: "/spec/replica", untilMs: NOW_MS }],
+    ["an annotation pattern that may match later", { path: "/metadata/annotations/tuner.io~1*" }],
+    ["an expired rule", { path: "/spec/replica", untilMs: NOW_MS }],
   ])("is not given for %s", (_, rule) => {
     expect(lints(ignore(rule))).toEqual([]);
   });
@@ -85,7 +85,7 @@ describe("the warning about a rule that matches no path", () => {
   });
 
   test.each<[string, Partial<WrittenSnapshot>]>([
-    ["nobody has looked at an object", { live: [] }],
+    ["an object has not been observed", { live: [] }],
     [
       "an object cannot be read",
       { live: [], seen: { "Deployment.apps/shop/web": { kind: "unreadable", reason: "no" } } },

@@ -35,7 +35,7 @@ test.each([
   { stopAt: ["hold"], holds: ["first"], untilMs: 2_000, reads: ["a", "b"] },
   { stopAt: ["hold", "needs"], holds: [], untilMs: undefined, reads: ["a"] },
 ] as const)(
-  "a list that stops at $stopAt requests only the reads $reads",
+  "a rule list that stops at $stopAt requests only the reads $reads",
   ({ stopAt, ...expected }) => {
     expect(run(stopAt, CHECKS)).toEqual({ ...expected, hasQueries: true });
   },

@@ -59,18 +59,30 @@ const NO_CLASS = { storageClassName: "" };
 
 describe("a change of a StatefulSet's claim templates", () => {
   test.each<[string, JsonObject, JsonObject, readonly JsonObject[], string]>([
-    ["larger", SMALL, LARGE, [disks(true)], GROW],
-    ["larger, with classes that cannot be read", SMALL, LARGE, [], GROW],
-    ["larger, in a fixed class", SMALL, LARGE, [disks(false)], "does not allow expansion"],
+    ["a larger size", SMALL, LARGE, [disks(true)], GROW],
+    ["a larger size, with unreadable StorageClasses", SMALL, LARGE, [], GROW],
     [
-      "larger, without a class",
+      "a larger size in a StorageClass without expansion",
+      SMALL,
+      LARGE,
+      [disks(false)],
+      "does not allow expansion",
+    ],
+    [
+      "a larger size without a StorageClass",
       claimSpec("1Gi", NO_CLASS),
       claimSpec("2Gi", NO_CLASS),
       [],
       "without a StorageClass cannot grow",
     ],
-    ["smaller", LARGE, SMALL, [disks(true)], "cannot shrink"],
-    ["another class", SMALL, claimSpec("2Gi", { storageClassName: "fast" }), [], 'says "fast"'],
+    ["a smaller size", LARGE, SMALL, [disks(true)], "cannot shrink"],
+    [
+      "another StorageClass",
+      SMALL,
+      claimSpec("2Gi", { storageClassName: "fast" }),
+      [],
+      'says "fast"',
+    ],
     [
       "another access mode",
       SMALL,
@@ -79,7 +91,7 @@ describe("a change of a StatefulSet's claim templates", () => {
       "says ReadWriteMany",
     ],
     ["another volume mode", SMALL, claimSpec("1Gi", { volumeMode: "Block" }), [], "says Block"],
-  ])("%s: it is held, and names the claims", (...row) => {
+  ])("for %s, the change is held and the error names the claims", (...row) => {
     const [, before, after, classes, advice] = row;
     const plan = planOf(set(before), set(after), [...claims(before), ...classes]);
     expect([plan?.phase, plan?.step]).toEqual(["Stalled", undefined]);
@@ -88,7 +100,7 @@ describe("a change of a StatefulSet's claim templates", () => {
     expect(plan?.error?.message.includes("kubectl patch")).toBe(advice === GROW);
   });
 
-  test("without the right to list claims, it gives both commands", () => {
+  test("without permission to list claims, the error gives both commands", () => {
     const message = planOf(set(SMALL), set(LARGE), undefined)?.error?.message;
     expect(message).toContain(GROW);
     expect(message).toContain("kubectl delete statefulset db -n shop --cascade=orphan");
@@ -115,8 +127,11 @@ test.each<[string, readonly JsonObject[] | undefined, string | undefined]>([
   ],
   ["larger claims", claims(claimSpec("3Gi")), undefined],
   ["claims that cannot be listed", undefined, undefined],
-])("an applied StatefulSet with %s", (_what, related, command) => {
-  const plan = planOf(set(LARGE), set(LARGE), related);
-  expect(plan?.phase === "Stalled").toBe(command !== undefined);
-  expect(plan?.cause?.message.split("run: ")[1]).toBe(command);
-});
+])(
+  "an applied StatefulSet with %s is stalled only if they are too small",
+  (_what, related, command) => {
+    const plan = planOf(set(LARGE), set(LARGE), related);
+    expect(plan?.phase === "Stalled").toBe(command !== undefined);
+    expect(plan?.cause?.message.split("run: ")[1]).toBe(command);
+  },
+);

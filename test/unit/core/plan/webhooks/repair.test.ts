@@ -34,7 +34,10 @@ function selector(field: string, key: string, operator: string, values: string):
   return `${field}Selector: {matchExpressions: [{key: ${key}, operator: ${operator}, values: [${values}]}]}`;
 }
 
-/** One webhook for each text, which has the fields that differ. */
+/**
+ * A webhook configuration with one webhook per entry of `changes`. An entry is the YAML of the
+ * fields that differ from the defaults.
+ */
 function configuration(changes: readonly string[], after?: string): Manifest {
   const webhooks = changes.map(
     (change): JsonObject => ({
@@ -99,6 +102,8 @@ const EXEMPT = selector("object", "app", "NotIn", "policy");
 const CONDITION = 'matchConditions: [{name: a, expression: "false"}]';
 
 describe("a change of a webhook configuration, while its backend is upgraded", () => {
+  // Columns: the change, when it is applied first, the old fields, and the new fields per webhook.
+  // `when rejected` means only after the webhook has rejected the backend's write.
   test.each<[string, "always" | "when rejected" | "never", string, readonly string[]]>([
     ["an object selector", "always", "", [EXEMPT]],
     ["a namespace selector", "always", "", [selector("namespace", NAME, "NotIn", "shop")]],
@@ -133,7 +138,7 @@ describe("a change of a webhook configuration, while its backend is upgraded", (
     ["an exemption with a new webhook", "never", "", [EXEMPT, "name: new.example.org"]],
     ["a dropped selector", "never", "objectSelector: {matchLabels: {app: policy}}", [""]],
     ["failing closed", "never", "failurePolicy: Ignore", [""]],
-  ])("%s goes first: %s", (_what, when, before, after) => {
+  ])("a change to %s is applied before the backend: %s", (_what, when, before, after) => {
     const scenario = { before: [configuration([before])], after: [configuration(after)] };
     const plans = [planOf(scenario), planOf({ ...scenario, rejected: backend("2") })];
     expect(plans.map(isApplied)).toEqual([when === "always", when !== "never"]);
@@ -165,7 +170,7 @@ describe("a webhook that rejects the repair of its backend", () => {
     expect(deadlocksOf(planOf({ ...scenario, attempts: 6 }))).toHaveLength(1);
   });
 
-  test("is recognised by its address if the stack does not have it", () => {
+  test("is recognised by its address if its configuration is not in the stack", () => {
     expect(deadlocksOf(planOf({ before: [], after: [], rejected: backend("2") }))).toEqual([
       expect.stringContaining("kubectl get validatingwebhookconfigurations"),
     ]);
@@ -181,13 +186,16 @@ describe("a webhook that rejects the repair of its backend", () => {
 test.each([
   ["False", "prune"],
   ["True", "hold"],
-])("a dropped APIService whose Available is %s, during a rollout: %s", (status, action) => {
-  const api = manifest("APIService.apiregistration.k8s.io/v1.sea.example");
-  const conditions = [{ type: "Available", status }];
-  const live = [appliedAt(backend("1")), withStatus(appliedAt(api), { conditions })];
-  const { plan } = decide(snapshotOf({ git: [backend("2")], before: [backend("1"), api], live }));
-  expect(plan.orphans.map((each) => each.action)).toEqual([action]);
-});
+])(
+  "if a dropped APIService has Available=%s during a rollout, the action is %s",
+  (status, action) => {
+    const api = manifest("APIService.apiregistration.k8s.io/v1.sea.example");
+    const conditions = [{ type: "Available", status }];
+    const live = [appliedAt(backend("1")), withStatus(appliedAt(api), { conditions })];
+    const { plan } = decide(snapshotOf({ git: [backend("2")], before: [backend("1"), api], live }));
+    expect(plan.orphans.map((each) => each.action)).toEqual([action]);
+  },
+);
 
 test.each([
   ["APIService.apiregistration.k8s.io/v1.sea.example", "", "kubectl delete apiservice v1.sea."],
@@ -196,19 +204,22 @@ test.each([
     "names: {kind: Boat}, conversion: {strategy: Webhook}",
     "kubectl patch crd boats.sea.example",
   ],
-])("the prune of %s, held by its own outage, names the way out", (id, spec, command) => {
-  const dead = manifest(id, { spec: `{group: sea.example, ${spec}}` });
-  const unprotected = new Set(["CustomResourceDefinition.apiextensions.k8s.io"]);
-  function reasonWith(kind: string): string | undefined {
-    const snapshot = snapshotOf({
-      git: [service],
-      before: [service, dead],
-      live: [service, dead].map((each) => appliedAt(each)),
-      listFailed: { [kind]: "unavailable" },
-      rules: { prune: { isEnabled: true, objectsMax: 10, percentMax: 20, unprotected } },
-    });
-    return decide(snapshot).plan.orphans[0]?.reason;
-  }
-  expect(reasonWith("Boat.sea.example")).toContain(command);
-  expect(reasonWith("Car.road.example")).not.toContain("Deadlock");
-});
+])(
+  "the prune of %s, held by its own outage, names the command that unblocks it",
+  (id, spec, command) => {
+    const dead = manifest(id, { spec: `{group: sea.example, ${spec}}` });
+    const unprotected = new Set(["CustomResourceDefinition.apiextensions.k8s.io"]);
+    function reasonWith(kind: string): string | undefined {
+      const snapshot = snapshotOf({
+        git: [service],
+        before: [service, dead],
+        live: [service, dead].map((each) => appliedAt(each)),
+        listFailed: { [kind]: "unavailable" },
+        rules: { prune: { isEnabled: true, objectsMax: 10, percentMax: 20, unprotected } },
+      });
+      return decide(snapshot).plan.orphans[0]?.reason;
+    }
+    expect(reasonWith("Boat.sea.example")).toContain(command);
+    expect(reasonWith("Car.road.example")).not.toContain("Deadlock");
+  },
+);

@@ -26,7 +26,7 @@ test.each([
   ["8.0.0", "VersionUnknown"],
   [">=9", "VersionOutOfRange"],
   ["<8", "VersionOutOfRange"],
-])("the range %s on a target that runs 8: %s", (range, expected) => {
+])("the range %s on a target that runs the bare major version 8 gives %s", (range, expected) => {
   const endpoint = running("8");
   const edge = edgeBetween({
     dependent: endpoint,
@@ -61,9 +61,12 @@ test.each([
   ["8.1", "8", "8.2", "VersionUnknown"],
   ["8", "8.3", "8", "VersionUnknown"],
   ["7.0", "9", "8", "VersionUnsatisfiable"],
-])("a dependent goes from %s to %s while its target runs %s: %s", (from, to, other, expected) => {
-  expect(write(checkTarget, [from, to, other])).toBe(expected);
-});
+])(
+  "a dependent that changes from %s to %s while its target runs %s gives %s",
+  (from, to, other, expected) => {
+    expect(write(checkTarget, [from, to, other])).toBe(expected);
+  },
+);
 
 test.each([
   ["9.0", "8", "7.9", "open"],
@@ -71,6 +74,9 @@ test.each([
   ["9.0", "8", "8.1", "VersionUnknown"],
   ["8.4", "8", "8.1", "VersionUnknown"],
   ["9.0", "8.4", "8", "VersionUnknown"],
-])("a target goes from %s to %s while its dependent runs %s: %s", (from, to, other, expected) => {
-  expect(write(checkDependent, [from, to, other])).toBe(expected);
-});
+])(
+  "a target that changes from %s to %s while its dependent runs %s gives %s",
+  (from, to, other, expected) => {
+    expect(write(checkDependent, [from, to, other])).toBe(expected);
+  },
+);

@@ -19,28 +19,34 @@ import {
 
 describe("downgrade rule: a target is downgraded only after its live dependents", () => {
   const lowered = endpoint(ES, { git: "8.19.2", spec: "9.1.0" });
+  // Columns: title, the target that is written, its dependent, and the gate's result.
   test.each<[string, EdgeEndpoint, EdgeEndpoint, string]>([
     [
-      "dependent above",
+      "a dependent with a higher version holds the downgrade",
       lowered,
       endpoint(KB, { git: "8.19.2", spec: "9.1.0" }),
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
     [
-      "dependent lowered, its pods not yet",
+      "a downgraded dependent whose pods are not replaced yet holds it",
       lowered,
       endpoint(KB, { spec: "8.19.2", status: "9.1.0" }),
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
     [
-      "dependent lowered, only its lowest pod is known",
+      "a downgraded dependent that has not rolled out holds it",
       lowered,
       endpoint(KB, { spec: "8.19.2", more: RED }),
       "RollingOut, wants 8.19.2, has not rolled out, so its highest version is not known",
     ],
-    ["dependent lowered everywhere", lowered, endpoint(KB, { spec: "8.19.2" }), "open"],
     [
-      "dependent raised by this pass",
+      "a fully downgraded dependent opens the gate",
+      lowered,
+      endpoint(KB, { spec: "8.19.2" }),
+      "open",
+    ],
+    [
+      "a dependent that this pass upgrades holds the downgrade",
       lowered,
       endpoint(
         KB,
@@ -50,13 +56,13 @@ describe("downgrade rule: a target is downgraded only after its live dependents"
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
     [
-      "dependent gone",
+      "an absent dependent opens the gate",
       lowered,
       absentEndpoint(KB, { desired: elastic(KB, "8.19.2").object, change: "pending" }),
       "open",
     ],
     [
-      "dependent created by this pass",
+      "a dependent that this pass creates with a higher version holds the downgrade",
       lowered,
       absentEndpoint(KB, {
         desired: undefined,
@@ -66,31 +72,31 @@ describe("downgrade rule: a target is downgraded only after its live dependents"
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
     [
-      "orphan, not in Git any more",
+      "an orphaned dependent holds the downgrade",
       lowered,
       endpoint(KB, { spec: "9.1.0" }, { desired: undefined }),
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
     [
-      "dependent unreadable",
+      "an unreadable dependent holds the downgrade",
       lowered,
       absentEndpoint(KB, { observation: "unreadable" }),
       "Unreadable, wants 8.19.2, has it could not be read",
     ],
     [
-      "Git wants the dependent above",
+      "a dependent with a higher version in Git makes the gate unsatisfiable",
       lowered,
       endpoint(KB, { git: "9.0.0", spec: "9.1.0" }),
       "VersionUnsatisfiable, wants 8.19.2, has 9.0.0",
     ],
     [
-      "dependent without version",
+      "a dependent without a version opens the gate",
       lowered,
       endpointOf(readingOf(liveObject("ConfigMap/n/c"))),
       "open",
     ],
     [
-      "dependent with replicas 0: its spec's version",
+      "a dependent with zero replicas counts with the version in its spec",
       lowered,
       endpointOf(workload("Deployment", "9.1.0", { pods: [], spec: "{replicas: 0}" }), {
         desired: undefined,
@@ -99,31 +105,31 @@ describe("downgrade rule: a target is downgraded only after its live dependents"
     ],
     ["an upgrade is not held", endpoint(ES, BUMPED), endpoint(KB, { spec: "9.1.0" }), "open"],
     [
-      "the version stays",
+      "a change that keeps the version is not held",
       endpoint(ES, { spec: "9.1.0" }, { change: "pending" }),
       endpoint(KB, { spec: "9.2.0", git: "9.1.0" }),
       "open",
     ],
     [
-      "target absent",
+      "the create of an absent target is not held",
       absentEndpoint(ES, { desired: elastic(ES, "8.19.2").object, change: "pending" }),
       endpoint(KB, { spec: "9.1.0" }),
       "open",
     ],
     [
-      "spec known, status not: a lower version may be a downgrade",
+      "a version below the target's spec counts as a downgrade if its status has no version",
       endpoint(ES, { git: "8.19.2", spec: "9.1.0", status: "none" }),
       endpoint(KB, { git: "8.19.2", spec: "9.1.0" }),
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
     [
-      "the dependent's stall",
+      "a stalled dependent is reported with its cause",
       lowered,
       endpoint(KB, { git: "8.19.2", spec: "9.1.0" }, { stall: "no progress" }),
       "Stalled, wants 8.19.2, has 9.1.0; no progress",
     ],
     [
-      "losing the version",
+      "a change to a tag that is no version is held",
       endpoint(ES, { git: "latest", spec: "9.1.0" }),
       endpoint(KB, { spec: "9.1.0" }),
       "VersionUnknown, wants a version, has it runs 9.1.0, but latest, this object's value in Git, is not a valid version to compare with",

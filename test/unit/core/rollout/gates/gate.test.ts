@@ -43,7 +43,9 @@ const rolling = endpointOf(
   }),
 );
 
-/** Its status names the lowest version that runs. */
+/**
+ * An Elasticsearch in the middle of a rollout. Its status reports only the lowest running version.
+ */
 const moving = endpointOf(
   elastic("Elasticsearch.elasticsearch.k8s.elastic.co/n/es", "9.1.0", {
     version: "9.1.0",
@@ -54,18 +56,19 @@ const moving = endpointOf(
 const downgradeHeld: EdgeEndpoint = { ...es("9.1.0"), change: "pending", isDowngradeHeld: true };
 
 describe("evaluateGate", () => {
+  // Columns: the state of the target, the gate, the target, and the gate's result.
   test.each<[string, string, EdgeEndpoint, string]>([
-    ["there", "exists", config, "open"],
+    ["an existing target", "exists", config, "open"],
     ["applied by this pass", "exists", { ...config, change: "sent" }, "open"],
     ["created by this pass", "exists", absentEndpoint(CONFIG, { change: "sent" }), "open"],
     [
-      "not there and not in Git",
+      "neither in the cluster nor in Git",
       "exists",
       absentEndpoint(CONFIG),
       "TargetNotFound, wants exists, has it is neither in the cluster nor in Git",
     ],
     [
-      "its own change comes first",
+      "a target with a pending change",
       "exists",
       { ...config, change: "pending" },
       "TargetNotApplied, wants exists, has its own change is not applied yet",
@@ -77,26 +80,26 @@ describe("evaluateGate", () => {
       "TargetTerminating, wants exists, has it is being deleted",
     ],
     [
-      "refused",
+      "a target whose write was rejected",
       "exists",
       { ...config, error: "denied by policy" },
       "Refused, wants applied, has denied by policy",
     ],
     [
-      "no such kind",
+      "a kind that is not served",
       "ready",
       absentEndpoint(CONFIG, { observation: "not-served" }),
       "NotServed, wants ready, has the cluster does not serve this kind yet",
     ],
-    ["ready", "ready", es("8.19.2"), "open"],
+    ["a ready target", "ready", es("8.19.2"), "open"],
     [
-      "rolling",
+      "rolling out",
       "ready",
       rolling,
       "RollingOut, wants ready, has 2 of 3 pods updated, 1 old pod remaining",
     ],
     [
-      "rolling",
+      "rolling out",
       "rolled-out",
       rolling,
       "RollingOut, wants 9.1.0, has 2 of 3 pods updated, 1 old pod remaining",
@@ -104,7 +107,7 @@ describe("evaluateGate", () => {
     ["rolled out", "rolled-out", es("9.1.0"), "open"],
     ["old version", "rolled-out", es("8.19.2"), "VersionBehind, wants 9.1.0, has 8.19.2"],
     [
-      "its stall is shown, with the version",
+      "a stalled target is reported with its version",
       "rolled-out",
       { ...es("8.19.2"), stall: "pod es-0: ErrImagePull" },
       "Stalled, wants 9.1.0, has 8.19.2; pod es-0: ErrImagePull",
@@ -121,7 +124,7 @@ describe("evaluateGate", () => {
       endpointOf(readingOf(liveObject("Pod/n/x", "{status: {phase: Failed}}"))),
       "Stalled, wants ready, has phase Failed: no reason given",
     ],
-    ["in range, running and spec", ">=8 <10", rolling, "open"],
+    ["running versions and spec are in range", ">=8 <10", rolling, "open"],
     ["an old pod out of range", ">=9", rolling, "VersionOutOfRange, wants >=9, has 8.19.2"],
     ["the spec out of range", "<9", es("8.19.2"), "VersionOutOfRange, wants <9, has 9.1.0"],
     [
@@ -131,11 +134,16 @@ describe("evaluateGate", () => {
       "RollingOut, wants >=8 <10, has not rolled out, so its highest version is not known",
     ],
     ["the lowest version is in a range without an upper bound", ">=8", moving, "open"],
-    ["its own change waits for a dependent's downgrade", "exists", downgradeHeld, "open"],
-    ["its own change waits for a dependent's downgrade", "ready", downgradeHeld, "open"],
-    ["its own change waits for a dependent's downgrade", "rolled-out", downgradeHeld, "open"],
+    ["a target whose change waits for a dependent's downgrade", "exists", downgradeHeld, "open"],
+    ["a target whose change waits for a dependent's downgrade", "ready", downgradeHeld, "open"],
     [
-      "what it runs is out of range, whatever its change waits for",
+      "a target whose change waits for a dependent's downgrade",
+      "rolled-out",
+      downgradeHeld,
+      "open",
+    ],
+    [
+      "a running version out of range closes the gate even if the target's change is held",
       ">=8 <9",
       downgradeHeld,
       "VersionOutOfRange, wants >=8 <9, has 9.1.0",
@@ -159,7 +167,7 @@ describe("evaluateGate", () => {
       "VersionUnknown, wants >=8, has it declares no version",
     ],
     ["lockstep is left to checkSkew", "lockstep", absentEndpoint(CONFIG), "open"],
-  ])("%s (%s)", (_name, ...[gate, target, expected]) => {
+  ])("%s (gate %s)", (_name, ...[gate, target, expected]) => {
     expect(brief(gate, target)).toBe(expected);
   });
 
@@ -205,7 +213,7 @@ describe("a target outside the cluster", () => {
       "ExternalUnreachable, wants reachable, has not queried yet",
     ],
     [
-      "no response",
+      "rejected credentials",
       "ready",
       secret,
       { kind: "unreachable", error: "unauthorized" },
@@ -218,7 +226,7 @@ describe("a target outside the cluster", () => {
       undefined,
       "TargetNotFound, wants reachable, has it is neither in the cluster nor in Git",
     ],
-    ["answered", "ready", secret, { kind: "version", version: "9.1.0" }, "open"],
+    ["a successful response", "ready", secret, { kind: "version", version: "9.1.0" }, "open"],
     ["reports a version in range", ">=9", secret, { kind: "version", version: "9.1.0" }, "open"],
     [
       "reports a version out of range",
@@ -228,13 +236,13 @@ describe("a target outside the cluster", () => {
       "VersionOutOfRange, wants >=9, has 8.19.2",
     ],
     [
-      "serverless",
+      "a serverless deployment",
       ">=9",
       secret,
       { kind: "version", version: "serverless" },
       "VersionUnknown, wants >=9, has serverless is not a valid version",
     ],
-  ])("%s (%s)", (_name, ...[gate, target, external, expected]) => {
+  ])("%s (gate %s)", (_name, ...[gate, target, external, expected]) => {
     const options = {
       choices: { external: "Elasticsearch.elasticsearch.k8s.elastic.co" },
       ...(external === undefined ? {} : { external }),

@@ -9,7 +9,10 @@ import {
   NEW_KB,
 } from "../../../../support/rollout/skew-cases.ts";
 
-/** Downgraded by hand and upgraded again by Lockstep. The status predates both changes. */
+/**
+ * A target that was downgraded by hand and upgraded again by Lockstep. Its status predates both
+ * changes.
+ */
 const outdated = endpoint(ES, { spec: "9.1.0", status: "9.1.0", more: "{observedGeneration: 1}" });
 const body = elastic(KB, "9.1.0").object;
 const NOT_OBSERVED = "NotObserved, wants 9.1.0, has generation 2 of the Elasticsearch, observed 1";

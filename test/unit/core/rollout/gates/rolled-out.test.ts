@@ -26,15 +26,15 @@ function reported(version: string | undefined, more?: string): RolloutStatus {
 describe("assessRolledOut by the target's state", () => {
   const settled = reported("9.1.0");
   test.each<[string, EdgeEndpoint, string]>([
-    ["settled", endpointOf(settled), "ok"],
+    ["applied and rolled out", endpointOf(settled), "ok"],
     ["unmanaged, its status still counts", endpointOf(settled, { desired: undefined }), "ok"],
     [
-      "neither there nor in Git",
+      "neither in the cluster nor in Git",
       absentEndpoint(ES),
       "TargetNotFound: it is neither in the cluster nor in Git",
     ],
     [
-      "in Git, not there yet",
+      "in Git, but not in the cluster yet",
       absentEndpoint(ES, { desired: settled.object, change: "pending" }),
       "TargetNotApplied: it is in Git and not in the cluster yet",
     ],
@@ -49,7 +49,7 @@ describe("assessRolledOut by the target's state", () => {
       "Unreadable: it could not be read",
     ],
     [
-      "no such kind",
+      "a kind that is not served",
       absentEndpoint(ES, { observation: "not-served" }),
       "NotServed: the cluster does not serve this kind yet",
     ],
@@ -74,7 +74,7 @@ describe("assessRolledOut by the target's state", () => {
       "TargetTerminating: it is being deleted",
     ],
     [
-      "recreated, nothing reported",
+      "recreated, with no status yet",
       endpointOf(reported(undefined, "{}"), { isRecreated: true }),
       "NotObserved: generation 2 of the Elasticsearch, observed none (recreated since it was applied)",
     ],
@@ -97,11 +97,19 @@ describe("assessRolledOut by versions", () => {
       reported("9.1.0", "{health: green}"),
       "NotObserved: generation 2 of the Elasticsearch, observed none",
     ],
-    ["lowered spec, still the new version", reported("9.2.0"), "VersionAhead: 9.2.0"],
+    [
+      "a downgraded spec while the higher version still runs",
+      reported("9.2.0"),
+      "VersionAhead: 9.2.0",
+    ],
     ["no version", reported(undefined), "VersionUnknown: status reports no version"],
     ["not a version", reported("unknown"), "VersionUnknown: unknown is not a valid version"],
-    ["equal in another spelling", reported("v9.1"), "ok"],
-    ["red", reported("9.1.0", "{observedGeneration: 2, health: red}"), "NotReady: health red"],
+    ["the same version in another format", reported("v9.1"), "ok"],
+    [
+      "red health",
+      reported("9.1.0", "{observedGeneration: 2, health: red}"),
+      "NotReady: health red",
+    ],
     [
       "count 0, outdated status",
       {
@@ -123,7 +131,7 @@ describe("assessRolledOut by versions", () => {
     ["equal tags", workload("Deployment", "latest", { pods: three("latest") }), "ok"],
     ["equal digests", elasticLike("sha256:aa", "sha256:aa"), "ok"],
     [
-      "other digests are another rollout",
+      "different digests count as an unfinished rollout",
       elasticLike("sha256:aa", "sha256:bb"),
       "RollingOut: it runs sha256:bb",
     ],
@@ -148,14 +156,17 @@ describe("assessRolledOut by versions", () => {
   test.each([
     ["status", "StatusBehindPods: status reports 8.19.2, but its pods run a newer version"],
     ["pods", "ok"],
-  ] as const)("cloud-on-k8s#8838: status.version stays behind, trust %s", (trust, expected) => {
-    const metadata = {
-      name: "es-0",
-      labels: { "elasticsearch.k8s.elastic.co/cluster-name": "es" },
-    };
-    const rollout = { ...reported("8.19.2"), pods: [{ ...shapeOf("9.1.0"), metadata }] };
-    expect(brief(endpointOf(rollout), trust)).toBe(expected);
-  });
+  ] as const)(
+    "a status.version that lags behind the pods (cloud-on-k8s#8838), with trust %s",
+    (trust, expected) => {
+      const metadata = {
+        name: "es-0",
+        labels: { "elasticsearch.k8s.elastic.co/cluster-name": "es" },
+      };
+      const rollout = { ...reported("8.19.2"), pods: [{ ...shapeOf("9.1.0"), metadata }] };
+      expect(brief(endpointOf(rollout), trust)).toBe(expected);
+    },
+  );
 });
 
 function three(version: string): { readonly version: string }[] {

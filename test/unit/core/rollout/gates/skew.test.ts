@@ -23,27 +23,27 @@ describe("unknownVersion: allow", () => {
   const choices = { unknownVersion: "allow" } as const;
   test.each<[string, EdgeEndpoint, string]>([
     [
-      "no status.version",
+      "allows a target without status.version",
       endpoint(ES, { spec: "9.1.0", status: "none" }),
       "allowed: status reports no version",
     ],
     [
-      "unparsable",
+      "allows a target with an invalid version",
       endpoint(ES, { spec: "9.1.0", status: "x" }),
       "allowed: x is not a valid version",
     ],
     [
-      "declares none",
+      "allows a target that declares no version",
       endpointOf(readingOf(liveObject("ConfigMap/n/c"))),
       "allowed: it declares no version",
     ],
     [
-      "known to be behind",
+      "does not allow a target that is known to be behind",
       endpoint(ES, { spec: "9.1.0", status: "8.19.2" }),
       "VersionBehind, wants 9.1.0, has 8.19.2",
     ],
     [
-      "unknown and not ready",
+      "does not allow a target that is not ready",
       endpoint(ES, { spec: "9.1.0", status: "none", more: RED }),
       "NotReady, wants 9.1.0, has health red",
     ],
@@ -85,7 +85,7 @@ describe("checkSkew checks every edge", () => {
   test.each([
     ["9.1.0", "open"],
     ["9.0.0", "VersionBehind, wants 9.1.0, has 9.0.0"],
-  ])("an external target that reports %s", (version, expected) => {
+  ])("an external target that reports %s gives %s", (version, expected) => {
     const targets = [{ ...serverless, external: { kind: "version" as const, version } }];
     expect(written(self, { targets, dependents: [] }, {})).toBe(expected);
   });

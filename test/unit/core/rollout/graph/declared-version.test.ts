@@ -24,7 +24,7 @@ describe("declaredVersion of an image", () => {
     registry:5000/team/app:9.1.0@sha256:a | 9.1.0
     app:latest                            | latest
     `),
-  )("%s: %s", (image = "", expected = "") => {
+  )("the image %s declares the version %s", (image = "", expected = "") => {
     expect(declaredBy(`{spec: {containers: [{name: a, image: "${image}"}]}}`)).toBe(expected);
   });
 });
@@ -39,12 +39,12 @@ describe("declaredVersion of a pod template: annotation, then label, then image"
       "2.0.0",
     ],
     [
-      "the first container when the default one is not there",
+      "the first container if the default container does not exist",
       `{metadata: {annotations: {kubectl.kubernetes.io/default-container: c}}, ${containers}}`,
       "1.0.0",
     ],
     [
-      "the label before the image",
+      "the label wins over the image",
       `{metadata: {labels: {app.kubernetes.io/version: 3.0.0}}, ${containers}}`,
       "3.0.0",
     ],
@@ -54,11 +54,11 @@ describe("declaredVersion of a pod template: annotation, then label, then image"
       "1.0.0",
     ],
     [
-      "the annotation before the label",
+      "the annotation wins over the label",
       `{metadata: {annotations: {lockstep.dev/version: 4.0.0}, labels: {app.kubernetes.io/version: 3.0.0}}, ${containers}}`,
       "4.0.0",
     ],
-    ["nothing", "{spec: {containers: []}}", "none"],
+    ["no version without containers", "{spec: {containers: []}}", "none"],
   ])("%s", (_name, template, expected) => {
     expect(declaredBy(template)).toBe(expected);
   });
@@ -78,7 +78,7 @@ describe("declaredVersion by kind", () => {
     ["CronJob.batch/n/x", `{spec: {jobTemplate: {spec: {template: {spec: ${pod}}}}}}`, "1.0.0"],
     ["Kibana.kibana.k8s.elastic.co/n/x", `{spec: {version: 9.1.0}}`, "9.1.0"],
     ["Db.example.com/n/x", `{spec: {version: 9.1.0, image: {tag: "2.0"}}}`, "2.0"],
-    // Its spec.template is a Secret's.
+    // The spec.template of a SealedSecret describes a Secret, not a pod.
     [
       "SealedSecret.bitnami.com/n/x",
       `{spec: {template: {metadata: {labels: {app.kubernetes.io/version: 1.0.0}}}}}`,
@@ -86,7 +86,7 @@ describe("declaredVersion by kind", () => {
     ],
     ["ConfigMap/n/x", "{}", "none"],
     ["Deployment.apps/n/x", "{}", "none"],
-  ])("%s %s: %s", (id, members, expected) => {
+  ])("%s %s declares the version %s", (id, members, expected) => {
     expect(declaredVersion(liveObject(id, members), paths) ?? "none").toBe(expected);
   });
 });
@@ -98,7 +98,7 @@ describe("isScaledToZero", () => {
     ["Kibana.kibana.k8s.elastic.co/n/x", "{spec: {count: 0}}", true],
     ["Kibana.kibana.k8s.elastic.co/n/x", "{spec: {count: 1}}", false],
     ["Thing.example.com/n/x", "{spec: {count: 0}}", false],
-  ])("%s %s: %s", (id, members, expected) => {
+  ])("%s %s is scaled to zero: %s", (id, members, expected) => {
     expect(isScaledToZero(liveObject(id, members))).toBe(expected);
   });
 });

@@ -111,7 +111,7 @@ describe("renderGraph", () => {
     const lines = renderGraph(graph, "mermaid").split("\n");
     expect(lines).toHaveLength(5);
     expect(lines[2]).toMatch(/^ {4}n0\["[^"<>`[\]\p{C}]*"\]$/u);
-    // A character code of a control character would make the SVG ill-formed.
+    // An entity for a control character (`#27;` is escape) would make the SVG ill-formed.
     expect(lines[2]).not.toContain("#27;");
   });
 
@@ -170,17 +170,20 @@ describe("a gate on a target without a declared version", () => {
       says: "rolled-out",
     },
     { target: manifest("Database.x.io/n/db", { spec: "{release: '2'}" }), gate: "", says: ready },
-  ])("$target.id.kind $target.body.spec with gate $gate: $says", ({ target, gate, says }) => {
-    const { kind, group } = target.id;
-    const after = `${group === "" ? kind : `${kind}.${group}`}/db${gate}`;
-    const graph = graphOf([target, manifest("ConfigMap/n/a", { after })]);
-    const line = `    after ${after.replace(/\/db.*/, "/n/db")} (${says}; annotation:lockstep.dev/after)`;
-    expect(renderGraph(graph, "text").split("\n")).toContain(line);
-    expect(renderGraph(graph, "mermaid")).toContain(
-      `-->|"${says.replace(":", "#58;").replace(",", "#44;")}"|`,
-    );
-    expect(describeGraph(graph).edges[0]?.unversioned).toBe(says.includes("no version"));
-  });
+  ])(
+    "the edge label for a $target.id.kind with the spec $target.body.spec and the gate $gate",
+    ({ target, gate, says }) => {
+      const { kind, group } = target.id;
+      const after = `${group === "" ? kind : `${kind}.${group}`}/db${gate}`;
+      const graph = graphOf([target, manifest("ConfigMap/n/a", { after })]);
+      const line = `    after ${after.replace(/\/db.*/, "/n/db")} (${says}; annotation:lockstep.dev/after)`;
+      expect(renderGraph(graph, "text").split("\n")).toContain(line);
+      expect(renderGraph(graph, "mermaid")).toContain(
+        `-->|"${says.replace(":", "#58;").replace(",", "#44;")}"|`,
+      );
+      expect(describeGraph(graph).edges[0]?.unversioned).toBe(says.includes("no version"));
+    },
+  );
 
   test("a configured version path counts as a declared version", () => {
     const input = { versionPaths: new Map([["Database.x.io", databasePath()]]) };

@@ -18,14 +18,14 @@ function liveEdges(manifests: readonly Manifest[]): string[] {
 describe("findLiveEdges", () => {
   const edge = "Kibana/n/kb → Elasticsearch/n/es [lockstep] association:spec.elasticsearchRef";
   test.each<[string, Manifest[], string[]]>([
-    ["of an orphan", [], [edge]],
+    ["finds the edge of an orphan", [], [edge]],
     [
-      "of an object whose reference Git removed",
+      "finds the edge of an object whose reference Git removed",
       [manifest("Kibana/n/kb"), manifest("Elasticsearch/n/es")],
       [edge],
     ],
-    ["not when Git switches it off", [manifest("Kibana/n/kb", { after: `${ES}@none` })], []],
-    ["not when Git reverses it", [manifest("Elasticsearch/n/es", { after: KB })], []],
+    ["omits an edge that Git disables", [manifest("Kibana/n/kb", { after: `${ES}@none` })], []],
+    ["omits an edge that Git reverses", [manifest("Elasticsearch/n/es", { after: KB })], []],
   ])("%s", (_, manifests, edges) => {
     expect(liveEdges(manifests)).toEqual(edges);
   });

@@ -4,8 +4,8 @@ import type { Graph } from "../../../../../src/core/rollout/graph/model/edge.ts"
 import { briefEdge, graphOf, manifest, short } from "../../../../support/plan/graph-builders.ts";
 
 /**
- * Builds ConfigMaps from `name: target target@gate; name`, with each target in
- * `lockstep.dev/after`.
+ * Builds ConfigMaps from a text such as `a: b c@ready; b; c`. Semicolons separate objects, and the
+ * items after a colon go into `lockstep.dev/after`.
  */
 function chain(lines: string): readonly Manifest[] {
   return lines.split(";").map((line) => {
@@ -41,7 +41,7 @@ describe("buildGraph, tiers", () => {
     ["a: a", "a=0"],
     ["a: b; b: a; c: a; d", "a=0 b=0 c=1 d=0"],
     ["a: b; b: a z; c: b; z", "a=1 b=1 c=2 z=0"],
-  ])("%s → %s", (lines, tiers) => {
+  ])("the graph %j has the tiers %s", (lines, tiers) => {
     expect(tiersOf(graphOf(chain(lines)))).toBe(tiers);
   });
 
@@ -96,7 +96,7 @@ describe("cycles are reported with their origins, and only their members are rej
       ["a → c (after) → a (after)", "a → b (after) → c (after) → a (after)"],
       "a b c",
     ],
-  ])("%s", (lines, cycles, refused) => {
+  ])("in the graph %j", (lines, cycles, refused) => {
     const graph = graphOf(chain(lines));
     expect(cyclesOf(graph)).toEqual(cycles);
     expect([...graph.refused.keys()].map(plain).join(" ")).toBe(refused);
@@ -146,15 +146,20 @@ describe("lockstep.dev/after combined with other edges", () => {
   const AFTER = "annotation:lockstep.dev/after";
   test.each<[string, string, string, string[]]>([
     [
-      "replaces the built-in one",
+      "replaces a built-in edge",
       `${ES}@ready`,
       "",
       [`Kibana/n/kb → Elasticsearch/n/es [ready] ${AFTER}`],
     ],
-    ["switches it off", `${ES}@none`, "", []],
-    ["reverses it", "", `${KB}@lockstep`, [`Elasticsearch/n/es → Kibana/n/kb [lockstep] ${AFTER}`]],
+    ["disables a built-in edge with @none", `${ES}@none`, "", []],
     [
-      "switches off only its own direction",
+      "reverses a built-in edge",
+      "",
+      `${KB}@lockstep`,
+      [`Elasticsearch/n/es → Kibana/n/kb [lockstep] ${AFTER}`],
+    ],
+    [
+      "@none disables only its own direction",
       "",
       `${KB}@none`,
       ["Kibana/n/kb → Elasticsearch/n/es [lockstep] association:spec.elasticsearchRef"],

@@ -20,7 +20,7 @@ describe("an ordering annotation without effect gives a warning", () => {
       `ConfigMap/n/a: ${DEPENDS_ON} refers to the object itself, which has no effect`,
     ],
     [
-      "a rule about a group of the object alone",
+      "a change rule whose group contains only the object itself",
       [config("a", { [GROUP]: "alone", [RULE]: "upsert after upserting alone" })],
       `ConfigMap/n/a: ${RULE} refers to the group alone, which contains no other object`,
     ],
@@ -40,9 +40,9 @@ describe("an ordering annotation without effect gives a warning", () => {
         `Deployment.apps/n/web: ${key} on the pod template has no effect; it belongs on the object itself`,
       ],
     ),
-    ["any other annotation on a pod template", [workload("example.org/note", "1")], ""],
+    ["but not another annotation on a pod template", [workload("example.org/note", "1")], ""],
     [
-      "a Namespace in the wave of its first object",
+      "but not a Namespace in the wave of its first object",
       [
         manifest("Namespace/n", { annotations: { [WAVE]: "-1" } }),
         config("a", { [WAVE]: "-1" }),

@@ -17,11 +17,13 @@ test.each(
   ["conventions", "convention-rules"]
     .flatMap(readStates)
     .map((state) => [state.title, state] as const),
-)("%s", (_title, state) => {
+)("the conventions assess the fixture %s as labelled", (_title, state) => {
   expect(assessState(state)).toBe(state.label);
 });
 
-// The figures in docs/concepts/health.md. Once a rule is adjusted to the held-out sample, measure on a new one.
+// These counts are the figures in docs/concepts/health.md: wrongly ready, unhealthy, wrongly held,
+// healthy, reported as failed, and failed. If a rule is adjusted to the held-out sample, measure on
+// a new one.
 test.each([
   ["tuning", readStateFolder("operators"), [1, 334, 11, 166, 66, 123]],
   ["held-out", readStates("held-out"), [3, 93, 6, 46, 16, 46]],
@@ -43,6 +45,7 @@ test.each([
   },
 );
 
+// A state is written as `<expected health> | <Type>=<Status>:<Reason> … | <other status fields>`.
 test.each([
   "waiting | Running=True:Running",
   "ready | | active: true",
@@ -90,22 +93,25 @@ test.each([
   ["a phase without a subresource", false, ["phase"], "|", "NotReady: it has no status yet"],
   ["no status", false, [], "|", "ok"],
   [
-    "a count that is left out at zero",
+    "a ready count that is omitted at zero",
     true,
     ["readyReplicas"],
     "| | replicas: 2, phase: Running",
     "NotReady: status.readyReplicas is 0 of 2",
   ],
-])("a CRD with %s", (_title, hasStatusSubresource, ...[fields, line, expected]) => {
-  const facts = {
-    hasStatusSubresource,
-    declaresObservedGeneration: false,
-    statusSchema: { fields, isOpen: false },
-  };
-  expect(briefVerdict(assessHealth(readingOf(parseState(KIND, line).object, { facts })))).toBe(
-    expected,
-  );
-});
+])(
+  "the health of a status whose CRD has %s",
+  (_title, hasStatusSubresource, ...[fields, line, expected]) => {
+    const facts = {
+      hasStatusSubresource,
+      declaresObservedGeneration: false,
+      statusSchema: { fields, isOpen: false },
+    };
+    expect(briefVerdict(assessHealth(readingOf(parseState(KIND, line).object, { facts })))).toBe(
+      expected,
+    );
+  },
+);
 
 test.each([
   [KIND, ["observedGeneration", "id"], false, "ok"],
@@ -113,7 +119,7 @@ test.each([
   [KIND, ["observedGeneration", "conditions"], false, "waiting"],
   ["User.example.com", ["observedGeneration", "conditions"], false, "waiting"],
 ])(
-  "a current generation alone on a %s with the fields %j, open %s: %s",
+  "a %s that reports only observedGeneration, with the schema fields %j and isOpen %s, is %s",
   (kind, ...[fields, isOpen, expected]) => {
     const facts = {
       hasStatusSubresource: true,
@@ -136,7 +142,8 @@ test.each([
   expect(isHealthUnknown(readingOf(parseState(KIND, line).object))).toBe(expected);
 });
 
-// These fields have free names, so a value of another type is a different field, not a malformed one.
+// Operators name these fields freely, so a value of another type is a different field, not a
+// malformed one.
 test.each([
   ["upgradeInProgress: true", "upgradeInProgress is true"],
   [
@@ -159,7 +166,7 @@ test.each([
   ["Backup.example.com", "waiting | Running=True:Running Successful=True"],
   ["Backup.example.com", "waiting | | active: true"],
   [KIND, "waiting | Ready=True | observedGeneration: 7c9f"],
-])("%s: %s", (kind, line) => {
+])("a %s is assessed as %s", (kind, line) => {
   const state = parseState(kind, line);
   expect(assessState(state)).toBe(state.label);
 });

@@ -30,19 +30,19 @@ describe("observedGeneration is checked according to the kind's schema", () => {
     ],
     ["declared and current", declares, `{status: {observedGeneration: 2, ${ready}}}`, "ok"],
     [
-      "declared and ahead of a read from the cache",
+      "declared and ahead of the cached generation",
       declares,
       `{status: {observedGeneration: 3, ${ready}}}`,
       "ok",
     ],
     [
-      "written as text, as Argo's Rollout does",
+      "a numeric string, as in Argo's Rollout",
       declares,
       `{status: {observedGeneration: "2", ${ready}}}`,
       "ok",
     ],
     [
-      "written as text and behind",
+      "a numeric string that is behind",
       lenient,
       `{status: {observedGeneration: "1", ${ready}}}`,
       "NotObserved: generation 2 of the Thing, observed 1",
@@ -54,7 +54,7 @@ describe("observedGeneration is checked according to the kind's schema", () => {
       "NotObserved: generation 2 of the Thing, observed none",
     ],
     [
-      "a condition's own, written as text and behind",
+      "a condition's observedGeneration as a numeric string that is behind",
       lenient,
       `{status: {conditions: [{type: Ready, status: "True", observedGeneration: "1"}]}}`,
       "NotObserved: generation 2 of the Thing, observed none",

@@ -8,7 +8,7 @@ import {
 } from "../../../../support/rollout/rollout-builders.ts";
 import { parseTable } from "../../../../support/runner/parse-table.ts";
 
-/** What kstatus calls each of our verdicts. */
+/** The kstatus name of each of Lockstep's verdicts. */
 const CLASS: Readonly<Record<Verdict["kind"], string>> = {
   ok: "Current",
   waiting: "InProgress",
@@ -21,8 +21,8 @@ function verdictOf(id: string, members: string): Verdict {
 }
 
 /**
- * Objects as the API server and the controllers write them. The third column is what kstatus says of the same object: `=`
- * where it agrees, else its verdict.
+ * Columns: object id, fields as the API server and controllers write them, the verdict of kstatus
+ * (`=` if it agrees with Lockstep), and Lockstep's verdict.
  */
 describe("verdicts by kind, and where kstatus differs", () => {
   const rows = parseTable(`

@@ -29,7 +29,7 @@ describe("fingerprintProgress", () => {
     pods: replaced.pods.map((pod) => ({ ...pod, status: { phase: "Running", restarts: 7 } })),
   };
   test.each<[string, RolloutStatus, RolloutStatus, "moves" | "stays"]>([
-    ["one more new pod", rolling([OLD, OLD]), rolling([OLD, NEW]), "moves"],
+    ["a new pod replaces an old one", rolling([OLD, OLD]), rolling([OLD, NEW]), "moves"],
     [
       "an old pod begins to terminate",
       rolling([OLD]),
@@ -38,23 +38,28 @@ describe("fingerprintProgress", () => {
     ],
     ["the old pod is gone", rolling([OLD, NEW]), rolling([NEW]), "moves"],
     [
-      "one more is available",
+      "one more pod is available",
       rolling([NEW], "{availableReplicas: 1}"),
       rolling([NEW], "{availableReplicas: 2}"),
       "moves",
     ],
-    ["observed", kibana("{observedGeneration: 1}"), kibana("{observedGeneration: 2}"), "moves"],
-    ["health", kibana("{health: red}"), kibana("{health: green}"), "moves"],
+    [
+      "the generation is observed",
+      kibana("{observedGeneration: 1}"),
+      kibana("{observedGeneration: 2}"),
+      "moves",
+    ],
+    ["the health changes", kibana("{health: red}"), kibana("{health: green}"), "moves"],
     ["a condition changes", condition(`status: "True"`), condition(`status: "False"`), "moves"],
     [
-      "a condition's time and message",
+      "only a condition's time and message change",
       condition(`status: "True", lastUpdateTime: a, message: a`),
       condition(`status: "True", lastUpdateTime: b, message: b`),
       "stays",
     ],
-    ["restarts of a pod", replaced, renamed, "stays"],
-    ["retries", kibana("{failed: 1}"), kibana("{failed: 2}"), "stays"],
-  ])("%s", (_name, ...[before, after, expected]) => {
+    ["only a pod's restart count changes", replaced, renamed, "stays"],
+    ["only the count of failures changes", kibana("{failed: 1}"), kibana("{failed: 2}"), "stays"],
+  ])("whether the fingerprint changes when %s", (_name, ...[before, after, expected]) => {
     const options = { paths: new Map(), trust: "status" } as const;
     const isSame = fingerprintProgress(before, options) === fingerprintProgress(after, options);
     expect(isSame ? "stays" : "moves").toBe(expected);

@@ -75,7 +75,7 @@ describe("a health rule for a custom kind", () => {
       `{status: {phase: Ready, conditions: [{type: Stalled, status: "True"}]}}`,
       "failed: Stalled is True",
     ],
-  ])("%s: %s", (members, expected) => {
+  ])("%s gives the verdict %s", (members, expected) => {
     const rollout = ruled(thing(members), { ready: READY, failed: FAILED });
     expect(briefVerdict(assessHealth(rollout))).toBe(expected);
   });
@@ -111,15 +111,20 @@ describe("a health rule for a custom kind", () => {
 describe("a health rule for a built-in kind adds to the built-in check", () => {
   const pods = [{ version: "1.0.0" }, { version: "1.0.0" }, { version: "1.0.0" }];
   test.each([
-    ["both ready", "{}", `metadata.annotations["warm"] == "yes"`, "ok"],
     [
-      "only the rule",
+      "ready if the rule and the built-in check pass",
+      "{}",
+      `metadata.annotations["warm"] == "yes"`,
+      "ok",
+    ],
+    [
+      "not ready if only the rule passes",
       "{availableReplicas: 1}",
       `metadata.annotations["warm"] == "yes"`,
       "NotReady: 1 of 3 pods available",
     ],
     [
-      "only the kind",
+      "not ready if only the built-in check passes",
       "{}",
       `metadata.annotations["cold"] == "yes"`,
       `NotReady: the health rule's ready condition is not met: metadata.annotations["cold"] is missing`,

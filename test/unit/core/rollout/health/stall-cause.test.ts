@@ -24,6 +24,7 @@ const UNSCHEDULABLE: WrittenPod = {
   status: `{phase: Pending, conditions: [{type: PodScheduled, status: "False", reason: Unschedulable, message: 0/3 nodes}]}`,
 };
 
+/** Formats as `<pod> <reason>: <message> → <verdict>`, with `itself` if no pod is the cause. */
 function brief(rollout: RolloutStatus): string {
   const cause = findStallCause(rollout);
   const found =
@@ -34,40 +35,52 @@ function brief(rollout: RolloutStatus): string {
 describe("the cause of a stall comes from the new revision", () => {
   test.each<[string, readonly WrittenPod[], string]>([
     [
-      "image pull",
+      "a failing image pull",
       [HEALTHY, stuck("ImagePullBackOff")],
       "x-1 ImagePullBackOff: it does not work → failed",
     ],
-    ["image name", [stuck("InvalidImageName")], "x-0 InvalidImageName: it does not work → failed"],
     [
-      "config",
+      "an invalid image name",
+      [stuck("InvalidImageName")],
+      "x-0 InvalidImageName: it does not work → failed",
+    ],
+    [
+      "an invalid container configuration",
       [stuck("CreateContainerConfigError")],
       "x-0 CreateContainerConfigError: it does not work → failed",
     ],
-    ["crash loop", [stuck("CrashLoopBackOff")], "x-0 CrashLoopBackOff: it does not work → failed"],
     [
-      "init container",
+      "a crash loop",
+      [stuck("CrashLoopBackOff")],
+      "x-0 CrashLoopBackOff: it does not work → failed",
+    ],
+    [
+      "a crashing init container",
       [stuck("CrashLoopBackOff", "initContainerStatuses")],
       "x-0 CrashLoopBackOff: it does not work → failed",
     ],
-    // kstatus blames the Deployment for any pod of it that failed.
+    // kstatus would fail the Deployment for any failed pod, even an old one.
     [
       "an old pod is ignored",
       [HEALTHY, { ...stuck("CrashLoopBackOff"), revision: "old" }],
       "none → RollingOut",
     ],
-    ["still being created", [stuck("ContainerCreating")], "none → RollingOut"],
     [
-      "unschedulable waits for a node",
+      "a container that is still being created is no cause",
+      [stuck("ContainerCreating")],
+      "none → RollingOut",
+    ],
+    [
+      "an unschedulable pod is a cause, but no failure",
       [UNSCHEDULABLE],
       "x-0 Unschedulable: 0/3 nodes → RollingOut",
     ],
     [
-      "a stuck container before an unschedulable pod",
+      "a stuck container wins over an unschedulable pod",
       [UNSCHEDULABLE, stuck("ErrImagePull")],
       "x-1 ErrImagePull: it does not work → failed",
     ],
-    ["healthy", [HEALTHY, HEALTHY], "none → RollingOut"],
+    ["healthy pods give no cause", [HEALTHY, HEALTHY], "none → RollingOut"],
   ])("%s", (_name, pods, expected) => {
     expect([
       brief(workload("Deployment", "9.1.0", { pods })),

@@ -31,7 +31,7 @@ describe("Deployment health", () => {
       "RollingOut: 3 of 3 pods updated, 2 old pods remaining",
     ],
     [
-      "in the middle",
+      "in the middle of a rollout",
       { pods: [NEW, NEW, OLD], status: "{updatedReplicas: 2}" },
       "RollingOut: 2 of 3 pods updated, 1 old pod remaining",
     ],
@@ -41,17 +41,17 @@ describe("Deployment health", () => {
       "ok",
     ],
     [
-      "status ahead of the pods that can be seen",
+      "the status counts more pods than are visible",
       { pods: [NEW, NEW] },
       "RollingOut: 2 of 3 pods updated",
     ],
     [
-      "scaled up by an autoscaler in the middle",
+      "scaled up by an autoscaler during a rollout",
       { pods: three, spec: "{replicas: 5}" },
       "RollingOut: 3 of 5 pods updated",
     ],
     [
-      "updated, counted only partly",
+      "all pods updated, but the status lags",
       { pods: three, status: "{updatedReplicas: 2}" },
       "RollingOut: 2 of 3 pods updated",
     ],
@@ -152,7 +152,7 @@ describe("StatefulSet health", () => {
       { pods: [DYING, NEW, NEW], status: "{updatedReplicas: 2}" },
       "RollingOut: 2 of 3 pods updated, 1 old pod remaining",
     ],
-    // kstatus: Current, the partition is reached.
+    // kstatus reports Current here, because the partition is reached.
     [
       "partition reached",
       {
@@ -167,7 +167,7 @@ describe("StatefulSet health", () => {
       { pods: three, spec: "{updateStrategy: {rollingUpdate: {partition: 2}}}" },
       "ok",
     ],
-    // kstatus: Current at once.
+    // kstatus reports Current at once for OnDelete.
     [
       "OnDelete",
       {
@@ -178,7 +178,7 @@ describe("StatefulSet health", () => {
       "RollingOut: 0 of 3 pods updated, 3 old pods remaining (update strategy OnDelete)",
     ],
     [
-      "OnDelete, all deleted since",
+      "OnDelete, all old pods deleted",
       { pods: three, spec: "{updateStrategy: {type: OnDelete}}" },
       "ok",
     ],
@@ -187,7 +187,11 @@ describe("StatefulSet health", () => {
       { pods: three, status: "{availableReplicas: 2}" },
       "NotReady: 2 of 3 pods available",
     ],
-    ["too many", { pods: three, status: "{replicas: 4}" }, "RollingOut: 4 pods, 3 wanted"],
+    [
+      "the status counts too many pods",
+      { pods: three, status: "{replicas: 4}" },
+      "RollingOut: 4 pods, 3 wanted",
+    ],
     [
       "a pod that the status does not count yet",
       { pods: [...three, NEW] },
@@ -222,7 +226,7 @@ describe("DaemonSet health", () => {
       "RollingOut: 0 of 3 pods updated (update strategy OnDelete)",
     ],
     [
-      "OnDelete, some deleted since",
+      "OnDelete, some old pods deleted",
       {
         pods: [NEW, NEW, OLD],
         spec: "{updateStrategy: {type: OnDelete}}",
@@ -240,12 +244,12 @@ describe("DaemonSet health", () => {
     ],
     ["no eligible nodes", { pods: [], status: "{desiredNumberScheduled: 0}" }, "ok"],
     [
-      "not counted yet",
+      "no node count in the status yet",
       { pods: [], status: "{desiredNumberScheduled: null}" },
       "NotObserved: its status has no node count yet",
     ],
     [
-      "not created everywhere",
+      "pods not created on every node",
       { pods: three, status: "{desiredNumberScheduled: 4}" },
       "RollingOut: 3 of 4 pods created",
     ],

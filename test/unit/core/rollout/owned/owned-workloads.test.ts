@@ -93,7 +93,11 @@ describe("a custom resource whose operator reports ready", () => {
     ["a ready pod", [pod(RUNNING)], "ok"],
     ["a pending pod", [pod("status: {phase: Pending}")], "RollingOut: Pod p: phase Pending"],
     ["an evicted pod", [pod("status: {phase: Failed}")], "ok"],
-    ["a pod of a task", [pod("{spec: {restartPolicy: Never}, status: {phase: Pending}}")], "ok"],
+    [
+      "a pending pod with restartPolicy: Never",
+      [pod("{spec: {restartPolicy: Never}, status: {phase: Pending}}")],
+      "ok",
+    ],
     [
       "a resource that has not observed its change",
       [liveObject("Part.example.com/shop/part", link)],
@@ -104,7 +108,11 @@ describe("a custom resource whose operator reports ready", () => {
       [...replicaSet("a"), ...replicaSet("b")],
       "RollingOut: pods of several templates are running (ReplicaSets a, b)",
     ],
-    ["ReplicaSets of two parts", [...replicaSet("a"), ...replicaSet("b", { app: "worker" })], "ok"],
+    [
+      "ReplicaSets of two different apps",
+      [...replicaSet("a"), ...replicaSet("b", { app: "worker" })],
+      "ok",
+    ],
     [
       "an old ReplicaSet whose pod is still there",
       [...replicaSet("a", { replicas: 0 }), ...replicaSet("b")],
@@ -176,21 +184,27 @@ describe("a resource that takes its template from a Deployment", () => {
     ["Thing", "c2-primary", older],
     ["Canary", "c2-primary", "ok"],
     ["Canary", "c1-primary", older],
-  ])("a %s whose copy uses the ConfigMap %s", (kind, name, expected) => {
-    const object = kind === "Canary" ? canary : THING;
-    const container = `{name: api, image: api, tty: true, envFrom: [{configMapRef: {name: ${name}}}]}`;
-    expect(judge(owning(object, replicaSet("a", { container }), { templateWorkload }))).toBe(
-      expected,
-    );
-  });
+  ])(
+    "the verdict for a %s whose copy of the template uses the ConfigMap %s",
+    (kind, name, expected) => {
+      const object = kind === "Canary" ? canary : THING;
+      const container = `{name: api, image: api, tty: true, envFrom: [{configMapRef: {name: ${name}}}]}`;
+      expect(judge(owning(object, replicaSet("a", { container }), { templateWorkload }))).toBe(
+        expected,
+      );
+    },
+  );
 
   test.each([
     ["1", "NotObserved: generation 2 of Deployment api, observed 1"],
     ["2", "ok"],
-  ])("whose generation %s it has observed", (workloadObservedGeneration, expected) => {
-    const status = { phase: "Healthy", workloadObservedGeneration };
-    expect(judge(owning({ ...ROLLOUT, status }, [], { templateWorkload }))).toBe(expected);
-  });
+  ])(
+    "is ready only if it has observed the Deployment's generation 2 (observed: %s)",
+    (workloadObservedGeneration, expected) => {
+      const status = { phase: "Healthy", workloadObservedGeneration };
+      expect(judge(owning({ ...ROLLOUT, status }, [], { templateWorkload }))).toBe(expected);
+    },
+  );
 });
 
 describe("after a change of the spec", () => {
@@ -234,9 +248,14 @@ describe("a failure in a status with an old generation", () => {
       4,
       'NotObserved: generation 2 of the Thing, observed 1; status of 2026-01-01T00:00:04Z: status.phase is "Failed"',
     ],
-  ])("written at second %i of a spec from second 5", (second, expected) => {
-    expect(judge(readingOf(failing("Thing.example.com", "phase: Failed", second)))).toBe(expected);
-  });
+  ])(
+    "counts only if it is not older than the spec of second 5 (written at second %i)",
+    (second, expected) => {
+      expect(judge(readingOf(failing("Thing.example.com", "phase: Failed", second)))).toBe(
+        expected,
+      );
+    },
+  );
 
   test.each(["FailedReconcilePVC", "UnsupportedOperation", "TLSError"])(
     "counts for RabbitMQ's %s, unless its pods are being replaced",

@@ -10,12 +10,16 @@ function warning(reason: string, second: number, more: JsonObject = {}): JsonObj
 const LATER = "2026-01-01T00:00:09.000000Z";
 
 test.each<[string, JsonObject, string]>([
-  ["the newer one", warning("B", 2), "B"],
-  ["an older one that was repeated", warning("B", 0, { lastTimestamp: LATER }), "B"],
-  ["an older series that continues", warning("B", 0, { series: { lastObservedTime: LATER } }), "B"],
-  ["not a normal Event", warning("B", 2, { type: "Normal" }), "A"],
-  ["not the agent's own", warning("B", 2, { reportingComponent: "lockstep" }), "A"],
-])("of two Events it quotes %s", (_, event, reason) => {
+  ["the newer one is quoted", warning("B", 2), "B"],
+  ["an older one that was repeated is quoted", warning("B", 0, { lastTimestamp: LATER }), "B"],
+  [
+    "an older series that continues is quoted",
+    warning("B", 0, { series: { lastObservedTime: LATER } }),
+    "B",
+  ],
+  ["a Normal Event is ignored", warning("B", 2, { type: "Normal" }), "A"],
+  ["the agent's own Event is ignored", warning("B", 2, { reportingComponent: "lockstep" }), "A"],
+])("of two Events, %s", (_, event, reason) => {
   expect(quoteLastWarning([event, warning("A", 1)], ["lockstep"])).toContain(`): ${reason}: m`);
 });
 

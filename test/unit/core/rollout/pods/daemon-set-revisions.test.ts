@@ -17,7 +17,10 @@ function ofFirstGeneration(pod: JsonObject): JsonObject {
   return { ...pod, metadata: { ...objectAt(pod, "metadata"), labels } };
 }
 
-/** The verdict on a DaemonSet whose template changed twice, back to what it was, before any pod was replaced. */
+/**
+ * The verdict on a DaemonSet whose template was changed and rolled back before any pod was
+ * replaced.
+ */
 function verdictOf(written: {
   readonly pods: readonly WrittenPod[];
   readonly status?: string;

@@ -14,7 +14,9 @@ import {
 import type { ContentKeys } from "../../../../../src/core/rollout/restart/source-view.ts";
 import { digest } from "../../../../support/plan/snapshot-builder.ts";
 
-/** Readable digests such as `k2.<content>`. Only the keys `k1` and `k2` exist. */
+/**
+ * Content keys with readable digests: `<key>.<content>`. Only `k1` and the current key `k2` exist.
+ */
 const KEYS: ContentKeys = {
   digest: (object) => `k2.${contentOf(object)}`,
   isSame(object, written) {
@@ -50,8 +52,9 @@ interface Row {
   readonly mark?: RestartMark;
   readonly state: ConfigSourceState;
   readonly isOptional?: boolean;
+  /** The expected marks without a restart: `<baseline digest> <pod template digest>`. */
   readonly recorded: string;
-  /** The default is the same as `recorded`, which means no restart. */
+  /** The expected marks after a restart. The default is `recorded`, which means no restart. */
   readonly restarted?: string;
 }
 
@@ -102,12 +105,17 @@ describe("the mark of a live workload for one source", () => {
       recorded: "k2.two k7.one",
     },
     {
-      what: "no digest at all",
+      what: "a malformed digest records a new baseline",
       mark: { baseline: "x y", content: undefined },
       state: present("two"),
       recorded: "k2.two",
     },
-    { what: "gone", mark: GIVEN, state: { kind: "absent" }, recorded: "k2.one k2.one" },
+    {
+      what: "a deleted source keeps its mark",
+      mark: GIVEN,
+      state: { kind: "absent" },
+      recorded: "k2.one k2.one",
+    },
     { what: "a required source that is missing", state: { kind: "absent" }, recorded: "" },
     {
       what: "an optional source that is missing",
@@ -140,7 +148,12 @@ describe("the mark of a live workload for one source", () => {
       state: present("two"),
       recorded: "k2.two k2.one",
     },
-    { what: "unreadable", mark: GIVEN, state: { kind: "unknown" }, recorded: "k2.one k2.one" },
+    {
+      what: "an unreadable source keeps its mark",
+      mark: GIVEN,
+      state: { kind: "unknown" },
+      recorded: "k2.one k2.one",
+    },
     { what: "a source that has never been read", state: { kind: "unknown" }, recorded: "" },
   ])("$what", ({ mark, state, isOptional = false, recorded, restarted = recorded }) => {
     const decided = decideMarks([source(state, isOptional)], {

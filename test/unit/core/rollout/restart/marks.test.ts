@@ -29,7 +29,7 @@ describe("which marks count as Lockstep's", () => {
       owners: [entry("lockstep", "Update")],
       isOurs: false,
     },
-  ])("$what: $isOurs", ({ owners, isOurs }) => {
+  ])("if $what, the mark counts: $isOurs", ({ owners, isOurs }) => {
     const live = { metadata: { annotations: { [KEY]: "k1.one" }, managedFields: owners } };
     const marks = readMarks(live, {
       names: ["lockstep", "oldstep"],

@@ -25,7 +25,7 @@ function restartedAt(...minutes: readonly number[]): RestartRateLimit {
 
 describe("restarts of one workload, budget 3 in 10 minutes", () => {
   test.each([
-    { what: "none so far", minutes: [], now: 0, next: undefined },
+    { what: "no restart so far", minutes: [], now: 0, next: undefined },
     { what: "within the budget", minutes: [0, 1], now: 2, next: undefined },
     { what: "the budget is spent", minutes: [0, 1, 2], now: 2, next: 3 },
     { what: "one restart beyond the budget", minutes: [0, 1, 2, 3], now: 4, next: 5 },
@@ -38,8 +38,8 @@ describe("restarts of one workload, budget 3 in 10 minutes", () => {
     },
     { what: "the delay has passed", minutes: [0, 1, 2], now: 3, next: undefined },
     { what: "spread over more than a window", minutes: [0, 6, 12, 18], now: 18, next: undefined },
-    { what: "quiet for a window since", minutes: [0, 1, 2], now: 12, next: undefined },
-  ])("$what: the next one at minute $next", ({ minutes, now, next }) => {
+    { what: "a whole window without restarts", minutes: [0, 1, 2], now: 12, next: undefined },
+  ])("$what: the next restart is deferred until minute $next", ({ minutes, now, next }) => {
     const at = { rules: RULES, nowMs: now * MINUTE_MS };
     const pace = recordChangedSources(restartedAt(...minutes), [DB], at);
     const deferredUntil = findDeferredUntil(pace, [DB], at);

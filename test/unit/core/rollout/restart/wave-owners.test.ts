@@ -18,7 +18,7 @@ test.each([
   ["without the controller field", WAVE.replace(", controller: false", ""), []],
   ["that does not block", WAVE.replace("Deletion: true", "Deletion: false"), []],
   ["with more fields", WAVE.replace("{ ", "{ more: 1, "), []],
-])("an owner %s", (_, owner, uids) => {
+])("whether an owner reference %s counts as Wave's", (_, owner, uids) => {
   expect(findWaveOwners(owned(owner)).map(({ uid }) => uid)).toEqual(uids);
 });
 

@@ -35,7 +35,7 @@ describe("the version of an external target", () => {
     [ES, [], undefined],
     [ES, null, undefined],
     ["Deployment.apps", { version: { number: "9.1.0" } }, undefined],
-  ])("%s: %j", (kind, response, version) => {
+  ])("reads the version of a %s from %j", (kind, response, version) => {
     const endpoint = findEndpoint(kind);
     expect(endpoint && readExternalVersion(endpoint, response)).toBe(version);
   });

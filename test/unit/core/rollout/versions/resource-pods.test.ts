@@ -5,7 +5,7 @@ import {
 } from "../../../../../src/core/rollout/versions/running.ts";
 import { liveObject, readingOf } from "../../../../support/rollout/rollout-builders.ts";
 
-/** Pods are written as `container=image`. */
+/** The versions of a custom resource. Each pod is given as `<container name>=<image>`. */
 function versionsOf(kind: string, members: string, pods: readonly string[]): VersionStatus {
   const related = pods.map((text, at) => {
     const [name, image] = text.split("=");

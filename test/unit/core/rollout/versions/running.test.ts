@@ -11,6 +11,7 @@ import {
   workload,
 } from "../../../../support/rollout/rollout-builders.ts";
 
+/** Formats the versions. `running` has those of the pods or the status, and `all` adds the spec's. */
 function brief(rollout: RolloutStatus, trust: "status" | "pods" = "status"): string {
   const seen = readVersions(rollout, { paths: new Map(), trust });
   return [
@@ -55,7 +56,7 @@ describe("a workload's versions are those of all its live pods", () => {
     ],
     ["the live spec counts without pods", [], "running none; all 9.1.0"],
     [
-      "the spec was lowered, its pods did not move",
+      "a downgraded spec whose pods are not replaced yet",
       [{ version: "9.2.0" }],
       "running 9.2.0; all 9.1.0,9.2.0",
     ],
@@ -172,7 +173,7 @@ describe("an object scaled to zero", () => {
       "declared 9.1.0; running none; all 9.1.0; nothing runs",
     ],
     [
-      "count 0 that its operator has not seen",
+      "count 0 that its operator has not observed",
       counted(0, "{observedGeneration: 1}"),
       "declared 9.1.0; running 8.19.2; all 8.19.2,9.1.0",
     ],

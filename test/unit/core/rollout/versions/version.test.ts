@@ -47,7 +47,7 @@ describe("parseVersion", () => {
     09.1.0                | none
     99999999999999999.1.0 | none
     `),
-  )("%s is %s", (text = "", expected = "") => {
+  )("parses %s as %s", (text = "", expected = "") => {
     expect(parseVersion(text)?.canonical ?? "none").toBe(expected);
   });
 
@@ -72,7 +72,7 @@ describe("the order of versions", () => {
     8.19.9         | < | 9.0.0  | minor
     9.2.0          | > | 9.1.9  | minor
     `),
-  )("%s %s %s (%s)", (left, ...[sign, right, by]) => {
+  )("%s %s %s when compared by %s version", (left, ...[sign, right, by]) => {
     const [a, b] = [parseVersion(left), parseVersion(right)];
     const order = a && b && compareVersions(a, b, by === "minor" ? "minor" : "full");
     const signs = new Map([
@@ -93,7 +93,7 @@ describe("isInRange", () => {
     5.0.0-rc.1    | >=3.13 <5 | no
     3.12.9        | >=3.13 <5 | no
     `),
-  )("%s in %s: %s", (text, range = "", expected = "") => {
+  )("%s is in the range %s: %s", (text, range = "", expected = "") => {
     const version = parseVersion(text);
     expect(version !== undefined && isInRange(version, range)).toBe(expected === "yes");
   });
@@ -111,7 +111,7 @@ describe("hasNoUpperBound", () => {
     9.x       | no
     <=9.3.0   | no
     `),
-  )("%s: %s", (range = "", expected = "") => {
+  )("%s has no upper bound: %s", (range = "", expected = "") => {
     expect(hasNoUpperBound(range)).toBe(expected === "yes");
   });
 });
@@ -133,7 +133,7 @@ describe("isSameVersion", () => {
     v1.30.1+k3s1  | v1.30.1       | yes
     v1.30.1+k3s1  | v1.30.1+k3s2  | no
     `),
-  )("%s and %s: %s", (a = "", b = "", expected = "") => {
+  )("%s and %s are the same version: %s", (a = "", b = "", expected = "") => {
     expect(isSameVersion(a, b)).toBe(expected === "yes");
   });
 });

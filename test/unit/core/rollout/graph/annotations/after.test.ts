@@ -14,7 +14,7 @@ function scopeOf({ kind }: { readonly kind: string }): ReturnType<ScopeOf> {
   return CLUSTER_KINDS.includes(kind) ? "cluster" : "namespaced";
 }
 
-/** `Deployment.apps/shop/db [rolled-out]` for an item, `! …` for an error. */
+/** Formats each parsed item as `<id> [<gate>]`, and each error as `! <message>`. */
 function brief(object: string, value: string): string {
   const { items, errors } = parseAfter({ object: idFrom(object), value, scopeOf });
   return [

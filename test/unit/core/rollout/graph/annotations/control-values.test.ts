@@ -31,7 +31,7 @@ describe("an annotation with a fixed set of values", () => {
       'is "the shop"; expected the name of the stack that owns the object now',
     ],
     ["take-over", true, "is not a string; expected the name of the stack that owns the object now"],
-  ])("%s: %s", (key, value, text) => {
+  ])("rejects %s: %s", (key, value, text) => {
     const name = `lockstep.dev/${key}`;
     expect(errors(name, value)).toEqual([
       `stack.yaml:1:1: ConfigMap/n/a: metadata.annotations["${name}"] ${text}`,
@@ -58,7 +58,7 @@ describe("suggestions for an invalid item of lockstep.dev/after", () => {
     ["Deployment.apps/db@redy", "did you mean ready?"],
     ["deployment.apps/db", "did you mean Deployment.apps/db?"],
     ["Deployment.apps/n/DB", "did you mean Deployment.apps/n/db?"],
-  ])("%s: %s", (value, meant) => {
+  ])("%s gets the suggestion: %s", (value, meant) => {
     const { refused } = graphOf([db, manifest("ConfigMap/n/a", { after: value })]);
     expect([...refused.values()].flat().map(({ what }) => what.split("; ")[1])).toEqual([meant]);
   });

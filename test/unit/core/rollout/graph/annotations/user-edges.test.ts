@@ -10,7 +10,7 @@ const WAVE = "argocd.argoproj.io/sync-wave";
 const GROUP = "kapp.k14s.io/change-group";
 const RULE = "kapp.k14s.io/change-rule";
 
-/** `web → db, mq` for each dependent, and `! web` for each rejected object. */
+/** Formats each dependent as `<name> → <targets>`, and each rejected object as `! <name>`. */
 function brief(graph: Graph): string {
   const targets = new Map<string, string[]>();
   for (const { dependent, target } of graph.edges) {
@@ -86,8 +86,8 @@ describe("argocd.argoproj.io/sync-wave", () => {
       [wave("a", "-1"), wave("b", "-1"), config("c")],
       "c → a b",
     ],
-    ["no annotation, no wave", [config("a"), config("b")], ""],
-    ["one wave only", [wave("a", "0"), config("b")], ""],
+    ["objects without the annotation get no edge", [config("a"), config("b")], ""],
+    ["objects in a single wave get no edge", [wave("a", "0"), config("b")], ""],
     ["a non-numeric wave rejects its object", [wave("a", "first"), config("b")], "! a"],
     ["an unquoted number is rejected", [wave("a", 1), config("b")], "! a"],
     [

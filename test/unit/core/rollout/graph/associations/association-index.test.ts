@@ -4,6 +4,7 @@ import { briefEdge, graphOf, long, manifest } from "../../../../../support/plan/
 import { parseTable } from "../../../../../support/runner/parse-table.ts";
 
 describe("each ECK association creates exactly one edge", () => {
+  // Columns: dependent's kind, its spec, target's kind, gate and flags, reference field.
   const rows = parseTable(`
     Kibana                  | {elasticsearchRef: {name: t}}                          | Elasticsearch    | lockstep               | spec.elasticsearchRef
     Kibana                  | {enterpriseSearchRef: {name: t}}                       | EnterpriseSearch | lockstep               | spec.enterpriseSearchRef
@@ -32,7 +33,7 @@ describe("each ECK association creates exactly one edge", () => {
     StackConfigPolicy       | {resourceSelector: {matchLabels: {app: t}}}            | Kibana           | lockstep informational | spec.resourceSelector
     AutoOpsAgentPolicy      | {resourceSelector: {matchLabels: {app: t}}, namespaceSelector: {}} | Elasticsearch | lockstep informational | spec.resourceSelector
   `);
-  test.each(rows)("%s %s → %s [%s] %s", (...row) => {
+  test.each(rows)("a %s with %s depends on the %s [%s] through %s", (...row) => {
     const [kind, spec, target, marks, field] = row;
     const dependent = manifest(`${kind}/shop/d`, { spec: spec ?? "" });
     const graph = graphOf([dependent, manifest(`${target}/shop/t`, { labels: { app: "t" } })]);
@@ -70,11 +71,11 @@ describe("configured associations on a Kibana", () => {
       "{elasticsearchRef: {name: t}}",
       "Elasticsearch/shop/t [lockstep minor allow pods]",
     ],
-    ["switches the built-in one off", { enabled: false }, "{elasticsearchRef: {name: t}}", ""],
-    ["switched off, is not checked", { enabled: false }, "{elasticsearchRef: t}", ""],
-    ["keeps the built-in one's rules", { gate: "ready" }, "{elasticsearchRef: t}", "refused"],
+    ["can disable the built-in one", { enabled: false }, "{elasticsearchRef: {name: t}}", ""],
+    ["does not validate a disabled reference", { enabled: false }, "{elasticsearchRef: t}", ""],
+    ["keeps the built-in one's validation", { gate: "ready" }, "{elasticsearchRef: t}", "refused"],
     [
-      "makes monitoring wait",
+      "can turn a monitoring reference into a gate",
       { field: logs },
       "{monitoring: {logs: {elasticsearchRefs: [{name: t}]}}}",
       "Elasticsearch/shop/t [lockstep]",
@@ -92,7 +93,7 @@ describe("configured associations on a Kibana", () => {
       "Database.example.org/shop/a [ready], Database.example.org/shop/b [ready]",
     ],
     [
-      "names a kind without namespaces",
+      "can target a cluster-scoped kind",
       { field: "spec.class", target: "Class.example.org" },
       "{class: fast}",
       "Class.example.org/fast [lockstep]",

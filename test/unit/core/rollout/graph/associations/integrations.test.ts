@@ -135,7 +135,7 @@ const topic = manifest("KafkaTopic.kafka.strimzi.io/shop/orders", {
   labels: { "strimzi.io/cluster": "main" },
 });
 
-test("a topic follows the cluster in its label", () => {
+test("a KafkaTopic comes after the Kafka cluster that its label names", () => {
   expect(edgesOf(topic, manifest(KAFKA))).toEqual([`${KAFKA}@ready`]);
 });
 

@@ -23,7 +23,7 @@ const MAKERS = [
   graphObject("Deployment.apps/other/db", { spec: "{template: {metadata: {labels: {app: db}}}}" }),
 ];
 
-/** The targets of one object: `Secret/shop/s [exists]`. */
+/** The targets of one object, each as `<id> [<gate>]`. */
 function targetsOf(id: string, body: string, templates?: PodTemplates): string {
   const object = graphObject(id, { rest: body });
   const set = indexObjects([...OTHERS, ...MAKERS, object], undefined, { templates });
@@ -82,7 +82,7 @@ describe("findStructureEdges, what a pod needs", () => {
     Agent.agent.k8s.elastic.co/shop/w | {spec: {daemonSet: {podTemplate: {spec: POD}}}}
     Beat.beat.k8s.elastic.co/shop/w | {spec: {deployment: {podTemplate: {spec: POD}}}}
   `);
-  test.each(places)("the pods of %s", (id, body) => {
+  test.each(places)("finds the pod spec of %s", (id, body) => {
     const written = (body ?? "").replace("POD", "{imagePullSecrets: [{name: s}]}");
     expect(targetsOf(id ?? "", written)).toBe("Secret/shop/s [exists]");
   });
@@ -138,7 +138,7 @@ describe("findStructureEdges, other kinds", () => {
     Ingress.networking.k8s.io/other/i | {spec: {defaultBackend: {service: {name: hook}}}} |
   `);
   test.each(behind)(
-    "the workloads behind the Service come before %s %s: %s",
+    "whether %s %s waits for the workloads behind its Service: %s",
     (id, body, isAwaited) => {
       const written = (body ?? "").replace(
         "SERVICE",
