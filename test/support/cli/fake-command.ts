@@ -1,0 +1,107 @@
+import { sha256 } from "../../../src/adapters/digest/digests.ts";
+import { parseArguments } from "../../../src/cli/arguments/parser.ts";
+import type { CommandContext } from "../../../src/cli/context/command-context.ts";
+import { runCommand } from "../../../src/cli/dispatch.ts";
+import { choosePalette } from "../../../src/cli/terminal/palette.ts";
+import { fakeLease } from "../agent/fake-lease.ts";
+import { type FakeStack, openFakeStack } from "../agent/fake-stack.ts";
+import { PLAIN_RENDERERS } from "../agent/plain-renderers.ts";
+import { runFakeStack } from "../agent/run-fake-stack.ts";
+import type { LockstepResult } from "./run-lockstep.ts";
+
+const PLAIN = choosePalette({ isTerminal: false, noColor: "", term: "" });
+
+/** The configuration that `openFakeStack` uses. It ends with the stack, so lines can be appended. */
+const CONFIG = `cluster: { name: demo, connect: kubeconfig }
+agent: { namespace: agents }
+stacks:
+  - name: shop
+    source: { url: https://git.example/team/stack }
+    namespace: shop
+`;
+
+const RESOURCES = [
+  { group: "", kind: "ConfigMap", plural: "configmaps", shortNames: ["cm"] },
+  { group: "", kind: "Secret", plural: "secrets", shortNames: [] },
+  { group: "apps", kind: "Deployment", plural: "deployments", shortNames: ["deploy"] },
+].map((names) => ({ ...names, isNamespaced: true }));
+
+/** A fake stack whose agent has applied the files and then stopped. Its request log is empty. */
+export async function openSyncedStack(files: Readonly<Record<string, string>>): Promise<FakeStack> {
+  const fake = openFakeStack();
+  fake.source.commit(files);
+  const agent = runFakeStack(fake);
+  await fake.clock.pass(5_000);
+  await agent.stop();
+  fake.cluster.requests.length = 0;
+  return fake;
+}
+
+/**
+ * Runs a command in this process, on the cluster and the repository of a fake stack. The clock does
+ * not move, so the command must not wait. Errors that `main.ts` would print are thrown.
+ *
+ * @param commandLine arguments, separated by spaces.
+ * @param options `config` adds lines to the stack's configuration. `files` are local files, by path.
+ */
+export async function runFakeCommand(
+  fake: FakeStack,
+  commandLine: string,
+  {
+    config = [],
+    files = {},
+  }: { readonly config?: readonly string[]; readonly files?: Record<string, string> } = {},
+): Promise<LockstepResult> {
+  const parsed = parseArguments(commandLine.split(" "), "0.0.0-test");
+  if (!parsed.ok || "text" in parsed.value) throw new Error(`not a command: ${commandLine}`);
+  const { cluster, source, clock } = fake;
+  const configText = CONFIG + config.map((line) => `    ${line}\n`).join("");
+  const output = { stdout: "", stderr: "" };
+  function logAt(level: string): (msg: string) => void {
+    return (msg) => {
+      output.stderr += `${JSON.stringify({ level, msg })}\n`;
+    };
+  }
+  const context: Partial<CommandContext> = {
+    readConfig: async (path) => ({ ok: true, value: files[path] ?? configText }),
+    openStack: async () => ({
+      stack: openFakeStack({ like: fake, config }).stack,
+      lease: fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } }),
+    }),
+    openSource: () => source,
+    openRenderers: () => PLAIN_RENDERERS,
+    inspect: async () => ({
+      cluster,
+      clusterAs: () => cluster,
+      findTarget: async () => ({ server: "https://cluster.example", context: "staging" }),
+      listResources: async () => RESOURCES,
+      isAllowed: async () => true,
+    }),
+    sha256,
+    log: {
+      debug: () => undefined,
+      info: logAt("info"),
+      warn: logAt("warn"),
+      error: logAt("error"),
+    },
+    redirectLog: () => () => undefined,
+    stdout(text) {
+      output.stdout += text;
+    },
+    stderr: {
+      isTerminal: false,
+      palette: PLAIN,
+      columns: () => Infinity,
+      rows: () => Infinity,
+      write(text) {
+        output.stderr += text;
+      },
+    },
+    palette: PLAIN,
+    now: () => clock.now(),
+    signal: new AbortController().signal,
+  };
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a command that needs more of the context throws
+  const code = await runCommand(parsed.value, context as CommandContext);
+  return { code, ...output };
+}

@@ -1,0 +1,64 @@
+import { expect, test } from "vitest";
+import { parse } from "yaml";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { runFakeCommand } from "../../../support/cli/fake-command.ts";
+
+const WITH_EXCLUDED_FILES = {
+  ".sourceignore": "examples/\n",
+  "prod/app.yaml": configMapText("app", "1"),
+  "prod/examples/demo.yaml": configMapText("demo", "1"),
+  "prod/.github/e2e/fixture.yaml": configMapText("fixture", "1"),
+  "prod/marked.yaml": `# +argocd:skip-file-rendering\n${configMapText("marked", "1")}`,
+};
+
+const URL = "https://git.example.com/deploy.git";
+const EXPORTS = {
+  flux: `
+apiVersion: source.toolkit.fluxcd.io/v1
+kind: GitRepository
+metadata: {name: shop}
+spec: {url: "${URL}"}
+---
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata: {name: shop}
+spec: {path: prod, sourceRef: {kind: GitRepository, name: shop}}`,
+  argocd: `
+apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: {name: shop}
+spec: {source: {repoURL: "${URL}", path: prod}, destination: {name: in-cluster}}`,
+};
+
+/** Runs one pass with the given source settings. Returns the names of the objects, and the warnings. */
+async function syncWith(sourceSettings: object) {
+  const { stack, source } = openFakeStack();
+  Object.assign(stack.setup.config.source, sourceSettings);
+  source.commit(WITH_EXCLUDED_FILES);
+  await stack.source.fetch();
+  const { objects, lints } = (await stack.pass()).status;
+  return {
+    names: objects.map(({ id }) => id.split("/").at(-1)),
+    warnings: lints.map(({ where, what }) => `${where}: ${what}`).join("\n"),
+  };
+}
+
+test("a stack applies the files that other tools exclude, and warns of each", async () => {
+  const { names, warnings } = await syncWith({ path: "prod" });
+  expect(names).toEqual(["app", "demo", "fixture", "marked"]);
+  expect(warnings).toMatch(/prod\/examples\/demo.yaml: .*examples\/.* at .sourceignore:1/);
+  expect(warnings).toMatch(/fixture.yaml: .*default rule .*\.github\//);
+  expect(warnings).toMatch(/prod\/marked.yaml: .*\+argocd:skip-file-rendering/);
+});
+
+test.each([
+  ["flux", ["app", "marked"]],
+  ["argocd", ["app", "demo", "fixture"]],
+] as const)("a stack imported from %s skips what that tool skips", async (tool, names) => {
+  const { stdout } = await runFakeCommand(
+    openFakeStack(),
+    `init --from ${tool} -f export.yaml --dry-run`,
+    { files: { "export.yaml": EXPORTS[tool] } },
+  );
+  expect((await syncWith(parse(stdout).stacks[0].source)).names).toEqual(names);
+});

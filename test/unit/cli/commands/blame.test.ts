@@ -1,0 +1,30 @@
+import { expect, test } from "vitest";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { openSyncedStack, runFakeCommand } from "../../../support/cli/fake-command.ts";
+
+const FILES = { "sky.yaml": configMapText("sky", "blue") };
+
+test("an unmanaged object exits with 2", async () => {
+  const fake = await openSyncedStack(FILES);
+  const metadata = { name: "foreign", namespace: "shop" };
+  fake.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata });
+  expect(await runFakeCommand(fake, "blame ConfigMap/shop/foreign")).toEqual({
+    code: 2,
+    stdout: "",
+    stderr: expect.stringContaining("exists in the cluster but is not managed by any stack"),
+  });
+});
+
+test("a deleted object exits with 1, and `drift` reports its author as unknown", async () => {
+  const fake = await openSyncedStack(FILES);
+  fake.cluster.remove("ConfigMap/shop/sky");
+  expect(await runFakeCommand(fake, "blame ConfigMap/sky")).toEqual({
+    code: 1,
+    stdout: "",
+    stderr: expect.stringContaining("is in Git (stack shop) but not in the cluster"),
+  });
+  const { code, stdout } = await runFakeCommand(fake, "drift --stack shop");
+  expect(code).toBe(1);
+  expect(stdout).toContain("ConfigMap/shop/sky: somebody deleted it");
+  expect(stdout).toContain("unknown: the cluster does not record who deletes an object");
+});

@@ -1,0 +1,59 @@
+import { expect, test } from "vitest";
+import { configMapText, openFakeStack } from "../../support/agent/fake-stack.ts";
+import { openSyncedStack, runFakeCommand } from "../../support/cli/fake-command.ts";
+
+const FILES = { "sky.yaml": configMapText("sky", "blue") };
+const COMMIT = "1".repeat(40);
+
+test.each([
+  "suspend shop",
+  "resume shop",
+  "release shop",
+  "release ConfigMap/shop/sky",
+  "disown Secret/db",
+  `sync --confirm-prune ${COMMIT}`,
+  `sync --confirm-reset ${COMMIT}`,
+])("`%s` is refused on a cluster that never had the stack", async (commandLine) => {
+  const fake = openFakeStack();
+  fake.source.commit(FILES);
+  await expect(runFakeCommand(fake, commandLine, { config: ["mode: off"] })).rejects.toMatchObject({
+    code: "no-such-stack",
+  });
+  expect(fake.cluster.writes()).toEqual([]);
+});
+
+const NOT_A_SOURCE =
+  "is not a Secret or ConfigMap ID; expected Secret/[namespace/]name or ConfigMap/[namespace/]name";
+
+test.each([
+  ["adopt sky", "adopt sky: invalid object ID"],
+  ["blame nonsense", "invalid object ID; expected Kind[.group]/"],
+  ["blame Deployment.apps/shop/nope", "not found in the cluster or in Git"],
+  ["blame Gadget.example.org/shop/nope", "not found in the cluster or in Git"],
+  ["blame deplo/shop/web", "has no such resource type"],
+  ["blame deploy/shop/web -n other", "is not in the namespace other"],
+  ["consumers nonsense", NOT_A_SOURCE],
+  ["consumers Deployment.apps/shop/web", NOT_A_SOURCE],
+  ["consumers Secret.apps/shop/login", NOT_A_SOURCE],
+  ["consumers Secret/a/b/c", NOT_A_SOURCE],
+  ["consumers Secret/a --stack nope", "unknown stack nope"],
+  ["disown Deployment.apps/shop/web", NOT_A_SOURCE],
+  ["drift --stack nope", "unknown stack nope"],
+])("`%s` exits with 2: %s", async (commandLine, message) => {
+  expect(await runFakeCommand(await openSyncedStack(FILES), commandLine)).toEqual({
+    code: 2,
+    stdout: "",
+    stderr: expect.stringContaining(message),
+  });
+});
+
+test.each(["validate", "plan"])(
+  "in a pipe, `%s` prints a warning about a manifest as text",
+  async (command) => {
+    const fake = openFakeStack();
+    fake.source.commit({ "sky.yaml": `${FILES["sky.yaml"]}status: { replicas: 1 }\n` });
+    const { stdout, stderr } = await runFakeCommand(fake, command);
+    expect(stdout).toMatch(/warning: .*status/);
+    expect(stderr).not.toContain('"level":"warn"');
+  },
+);
