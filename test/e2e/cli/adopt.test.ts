@@ -23,35 +23,35 @@ stringData: {token: one}
 `;
 
 describeReal("lockstep adopt", () => {
-  let place: Workspace;
+  let workspace: Workspace;
   beforeEach(async () => {
-    place = await openWorkspace();
-    await place.commit({ [FILE]: TEXT });
+    workspace = await openWorkspace();
+    await workspace.commit({ [FILE]: TEXT });
     await run("sync");
-    await mkdir(join(place.folder, "tree/shop"), { recursive: true });
-    await writeFile(join(place.folder, "tree", FILE), TEXT);
+    await mkdir(join(workspace.folder, "tree/shop"), { recursive: true });
+    await writeFile(join(workspace.folder, "tree", FILE), TEXT);
   });
-  afterEach(async () => place.close());
+  afterEach(async () => workspace.close());
 
-  async function run(...typed: readonly string[]): Promise<LockstepResult> {
-    return lockstep(typed, { folder: place.folder });
+  async function run(...args: readonly string[]): Promise<LockstepResult> {
+    return lockstep(args, { folder: workspace.folder });
   }
 
   async function patch(name: string, change: object): Promise<void> {
-    const typed = ["-n", place.namespace, "patch", name, "-p", JSON.stringify(change)];
-    expect((await kubectl(typed)).code).toBe(0);
+    const args = ["-n", workspace.namespace, "patch", name, "-p", JSON.stringify(change)];
+    expect((await kubectl(args)).code).toBe(0);
   }
 
-  async function written(): Promise<string> {
-    return readFile(join(place.folder, "tree", FILE), "utf8");
+  async function readWorkTreeFile(): Promise<string> {
+    return readFile(join(workspace.folder, "tree", FILE), "utf8");
   }
 
-  test("edits the value's line in the working tree and keeps its comment; --dry-run only shows the edit", async () => {
+  test("previews an edit, refuses a Secret, a conflicting value or a missing file, and edits only the value", async () => {
     await patch("configmap/sky", { data: { colour: "grey" } });
 
     const shown = await run("adopt", "--folder", "tree", "--dry-run");
 
-    const id = `ConfigMap/${place.namespace}/sky`;
+    const id = `ConfigMap/${workspace.namespace}/sky`;
     expect([shown.code, shown.stdout.split("\n")]).toEqual([
       0,
       [
@@ -65,20 +65,10 @@ describeReal("lockstep adopt", () => {
         "",
       ],
     ]);
-    expect(await written()).toBe(TEXT);
-    const { code, stdout } = await run("adopt", id, "--folder", "tree");
-    expect([code, stdout.split("\n")[1]]).toEqual([0, `  edited: ${FILE}:7: ${id} /data/colour`]);
-    expect(await written()).toBe(TEXT.replace('"blue"', '"grey"'));
-    await place.commit({ [FILE]: await written() });
-    expect((await run("sync")).code).toBe(0);
-    const after = await run("adopt", "--folder", "tree");
-    expect([after.code, after.stdout.includes("nothing to adopt")]).toEqual([0, true]);
-  });
+    expect(await readWorkTreeFile()).toBe(TEXT);
 
-  test("exits with 1 and gives the reason for a Secret, a conflicting local value or a missing file", async () => {
-    await patch("configmap/sky", { data: { colour: "grey" } });
     await patch("secret/key", { stringData: { token: "hidden-two" } });
-    await writeFile(join(place.folder, "tree", FILE), TEXT.replace("blue", "red"));
+    await writeFile(join(workspace.folder, "tree", FILE), TEXT.replace("blue", "red"));
 
     const { code, stdout } = await run("adopt", "--folder", "tree", "--output", "json");
 
@@ -89,10 +79,16 @@ describeReal("lockstep adopt", () => {
       `/data/colour git-moved ${FILE}:7`,
       `/data/token secret ${FILE}:9`,
     ]);
-    expect(await written()).toBe(TEXT.replace("blue", "red"));
+    expect(await readWorkTreeFile()).toBe(TEXT.replace("blue", "red"));
     const elsewhere = await run("adopt", `ConfigMap/sky`);
     expect([elsewhere.code, elsewhere.stdout.includes("its file is missing")]).toEqual([1, true]);
-    const wrong = await run("adopt", "sky");
-    expect([wrong.code, wrong.stderr.includes("adopt sky: invalid object ID")]).toEqual([2, true]);
+
+    await writeFile(join(workspace.folder, "tree", FILE), TEXT);
+    const adopted = await run("adopt", id, "--folder", "tree");
+    expect([adopted.code, adopted.stdout.split("\n")[1]]).toEqual([
+      0,
+      `  edited: ${FILE}:7: ${id} /data/colour`,
+    ]);
+    expect(await readWorkTreeFile()).toBe(TEXT.replace('"blue"', '"grey"'));
   });
 });

@@ -12,21 +12,22 @@ import { checkSchema } from "../../support/documents/check-schema.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
 import { manifestFiles, settings, targetIn } from "../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { IS_SOAK } from "../../support/runner/soak.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 
 describeReal("The agent as a process", () => {
-  let place: Workspace;
+  let workspace: Workspace;
   beforeAll(async () => {
-    place = await openWorkspace();
+    workspace = await openWorkspace();
   });
-  afterAll(async () => place.close());
+  afterAll(async () => workspace.close());
 
   /** Starts `run` and waits until it is in sync at the commit. */
   async function startAgent(commit: string): Promise<RunningLockstep> {
-    const agent = startLockstep(["run"], { folder: place.folder });
+    const agent = startLockstep(["run"], { folder: workspace.folder });
     await eventually(`the agent is in sync at ${commit}`, async () => {
-      const stack = await statusOf(place);
+      const stack = await statusOf(workspace);
       return stack["revision"] === commit && stack["inSync"] === true;
     });
     return agent;
@@ -36,40 +37,30 @@ describeReal("The agent as a process", () => {
     const lease = await admin().get({
       apiVersion: "coordination.k8s.io/v1",
       kind: "Lease",
-      namespace: place.agentNamespace,
+      namespace: workspace.agentNamespace,
       name: "lockstep-shop",
     });
     return textAt(lease, "spec", "holderIdentity");
   }
 
   async function sky(): Promise<string | undefined> {
-    return textAt(await admin().get(targetIn(place.namespace, COLOURS)), "data", "sky");
+    return textAt(await admin().get(targetIn(workspace.namespace, COLOURS)), "data", "sky");
   }
 
-  test("serves probes, metrics and status, and on SIGTERM releases its Lease and exits with 0", async () => {
-    const agent = await startAgent(await place.commit(manifestFiles(COLOURS)));
-    expect(await get(`${place.probes}/healthz`)).toEqual({ status: 200, text: "ok\n" });
-    expect(await get(`${place.probes}/readyz`)).toMatchObject({ status: 200 });
-    expect((await get(`${place.probes}/metrics`)).text).toMatch(
+  test("serves probes, metrics and status, applies a commit for a concurrent `sync`, and releases its Lease on SIGTERM", async () => {
+    const agent = await startAgent(await workspace.commit(manifestFiles(COLOURS)));
+    expect(await get(`${workspace.probes}/healthz`)).toEqual({ status: 200, text: "ok\n" });
+    expect(await get(`${workspace.probes}/readyz`)).toMatchObject({ status: 200 });
+    expect((await get(`${workspace.probes}/metrics`)).text).toMatch(
       /^lockstep_\w+\{[^}]*stack="shop"[^}]*\} \d/m,
     );
-    expect((await get(`${place.page}/`)).text).toContain("colours");
+    expect((await get(`${workspace.page}/`)).text).toContain("colours");
     expect(await holder()).not.toBe("");
 
-    agent.signal("SIGTERM");
-    const { code, stdout } = await agent.ended;
-
-    expect({ code, stdout }).toEqual({ code: 0, stdout: "" });
-    expect(await holder()).toBe("");
-    expect(agent.said()).not.toContain("\u001B");
-  });
-
-  test("a concurrent `sync` waits until the agent has applied the new commit, and exits with 0", async () => {
-    const agent = await startAgent(await place.commit(manifestFiles(COLOURS)));
-    const commit = await place.commit(manifestFiles(settings("colours", { sky: "grey" })));
+    const commit = await workspace.commit(manifestFiles(settings("colours", { sky: "grey" })));
     const held = await holder();
     const { code, stdout, stderr } = await lockstep(["sync", "--output", "json"], {
-      folder: place.folder,
+      folder: workspace.folder,
     });
     expect(code).toBe(0);
     expect(listAt(checkSchema("status-document", stdout), "stacks")).toMatchObject([
@@ -78,31 +69,38 @@ describeReal("The agent as a process", () => {
     expect(stderr).toContain("a running agent holds the stack");
     expect([await sky(), await holder()]).toEqual(["grey", held]);
     agent.signal("SIGTERM");
-    expect(await agent.ended).toMatchObject({ code: 0 });
+    expect(await agent.ended).toMatchObject({ code: 0, stdout: "" });
+    expect(await holder()).toBe("");
+    expect(agent.said()).not.toContain("\u001B");
   });
 
-  test("a `sync` after the agent was killed applies the commit once the Lease has expired", async () => {
-    const agent = await startAgent(await place.commit(manifestFiles(COLOURS)));
-    agent.signal("SIGKILL");
-    await agent.ended;
-    const commit = await place.commit(manifestFiles(settings("colours", { sky: "red" })));
-    const { code, stdout } = await lockstep(["sync", "--output", "json"], { folder: place.folder });
-    expect(code).toBe(0);
-    expect(listAt(checkSchema("status-document", stdout), "stacks")).toMatchObject([
-      { revision: commit, inSync: true },
-    ]);
-    expect([await sky(), await holder()]).toEqual(["red", ""]);
-  });
+  test.runIf(IS_SOAK)(
+    "a `sync` after the agent was killed applies the commit once the Lease has expired",
+    async () => {
+      const agent = await startAgent(await workspace.commit(manifestFiles(COLOURS)));
+      agent.signal("SIGKILL");
+      await agent.ended;
+      const commit = await workspace.commit(manifestFiles(settings("colours", { sky: "red" })));
+      const { code, stdout } = await lockstep(["sync", "--output", "json"], {
+        folder: workspace.folder,
+      });
+      expect(code).toBe(0);
+      expect(listAt(checkSchema("status-document", stdout), "stacks")).toMatchObject([
+        { revision: commit, inSync: true },
+      ]);
+      expect([await sky(), await holder()]).toEqual(["red", ""]);
+    },
+  );
 
   test("a push that hangs does not block shutdown", async () => {
-    const server = await startGitServer({ root: place.folder });
+    const server = await startGitServer({ root: workspace.folder });
     onTestFinished(async () => server.close());
     const source = { url: `${server.url}/repository.git`, caFile: server.caFile };
-    await place.configure({ source });
-    const agent = await startAgent(await place.commit(manifestFiles(COLOURS)));
+    await workspace.configure({ source });
+    const agent = await startAgent(await workspace.commit(manifestFiles(COLOURS)));
     server.intercept = (request) => request.url?.includes("receive-pack") === true;
     const painted = { merge: { data: { sky: "green" } } };
-    await admin().patch(targetIn(place.namespace, COLOURS), painted, { as: "painter" });
+    await admin().patch(targetIn(workspace.namespace, COLOURS), painted, { as: "painter" });
     await eventually("the report is pushed", () =>
       server.requests.some((each) => each.includes("receive-pack")),
     );
@@ -113,16 +111,16 @@ describeReal("The agent as a process", () => {
 
     expect(code).toBe(0);
     expect(await holder()).toBe("");
-    await place.configure();
+    await workspace.configure();
   });
 
   test("a `sync` after the agent was killed does not report its stale status as current", async () => {
-    const agent = await startAgent(await place.commit(manifestFiles(COLOURS)));
+    const agent = await startAgent(await workspace.commit(manifestFiles(COLOURS)));
     agent.signal("SIGKILL");
     await agent.ended;
     const painted = { merge: { data: { sky: "green" } } };
-    await admin().patch(targetIn(place.namespace, COLOURS), painted, { as: "painter" });
-    const { code } = await lockstep(["sync"], { folder: place.folder });
+    await admin().patch(targetIn(workspace.namespace, COLOURS), painted, { as: "painter" });
+    const { code } = await lockstep(["sync"], { folder: workspace.folder });
     expect([code, await sky(), await holder()]).toEqual([0, "blue", ""]);
   });
 });

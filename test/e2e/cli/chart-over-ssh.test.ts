@@ -73,13 +73,13 @@ describeReal("a chart with SOPS values and a migration hook, pulled over SSH", (
   test("upgrades in order, reverts and reports an edit, and shows no plaintext", {
     timeout: 180_000,
   }, async () => {
-    const [place, ssh] = await Promise.all([openWorkspace(), startSshServer()]);
+    const [workspace, ssh] = await Promise.all([openWorkspace(), startSshServer()]);
     onTestFinished(async () => {
-      await Promise.all([place.close(), ssh.close()]);
+      await Promise.all([workspace.close(), ssh.close()]);
     });
-    const { folder, namespace, repository } = place;
+    const { folder, namespace, repository } = workspace;
     const options = { folder, env: { PATH: pathWith("helm", "sops", "ssh") } };
-    await place.configure({
+    await workspace.configure({
       source: {
         url: ssh.urlOf(repository),
         sshKeyFile: ssh.sshKeyFile,
@@ -92,7 +92,7 @@ describeReal("a chart with SOPS values and a migration hook, pulled over SSH", (
         decryption: { ageKeyFile: "age.key" },
       },
     });
-    await place.commit({
+    await workspace.commit({
       "Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n",
       "values.yaml": "tag: 1.0.0\n",
       "secrets.yaml": await encryptValues(folder),
@@ -110,7 +110,7 @@ describeReal("a chart with SOPS values and a migration hook, pulled over SSH", (
     const mark = await auditMark();
     const agent = startLockstep(["run"], options);
     await expect.poll(() => agent.said(), { timeout: 20_000 }).toContain("in sync");
-    const commit = await place.commit({ "values.yaml": "tag: 2.0.0\n" });
+    const commit = await workspace.commit({ "values.yaml": "tag: 2.0.0\n" });
     await eventually("upgraded", () => agent.said().includes(`in sync at ${commit.slice(0, 7)}`), {
       timeoutMs: 40_000,
     });
@@ -146,11 +146,11 @@ describeReal("a chart with SOPS values and a migration hook, pulled over SSH", (
       name: "web",
     });
     expect(numberAt(web, "spec", "replicas")).toBe(1);
-    const page = await (await fetch(`${place.page}/status.json`)).text();
+    const page = await (await fetch(`${workspace.page}/status.json`)).text();
     agent.signal("SIGTERM");
     await agent.ended;
     const jobWrites = await auditSince(mark, {
-      user: place.user.name,
+      user: workspace.user.name,
       resource: "jobs",
       isWrite: true,
     });
@@ -169,7 +169,7 @@ describeReal("a chart with SOPS values and a migration hook, pulled over SSH", (
       log: agent.said(),
       commands: JSON.stringify([blame, adopt]),
       state: (
-        await kubectl(["-n", place.agentNamespace, "get", "configmaps,secrets", "-o", "json"])
+        await kubectl(["-n", workspace.agentNamespace, "get", "configmaps,secrets", "-o", "json"])
       ).stdout,
       events: JSON.stringify(await admin().list({ apiVersion: "v1", kind: "Event", namespace })),
       cache: await contentOf(join(folder, ".lockstep")),

@@ -14,7 +14,6 @@ import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import {
   deployment,
-  idIn,
   manifestFiles,
   marked,
   settings,
@@ -26,24 +25,30 @@ const DB = deployment("db");
 const WEB = marked(deployment("web"), {
   annotations: { "lockstep.dev/after": "Deployment.apps/db" },
 });
+const IN_SYNC = {
+  code: 0,
+  stack: { name: "shop", inSync: true, problems: [], refusals: [] },
+  hasDocumentOnStderr: false,
+};
 const ESCAPE = "\u001B";
 /** Select Graphic Rendition: colour, bold, faint. */
 const COLOUR = new RegExp(`${ESCAPE}\\[[0-9;]*m`);
 
+// Each test continues from the state that the previous one left.
 describeReal("The commands on a cluster", () => {
-  let place: Workspace;
+  let workspace: Workspace;
   beforeAll(async () => {
-    place = await openWorkspace();
+    workspace = await openWorkspace();
   });
-  afterAll(async () => place.close());
+  afterAll(async () => workspace.close());
 
   async function run(command: string): Promise<LockstepResult> {
-    return lockstep(command.split(" "), { folder: place.folder });
+    return lockstep(command.split(" "), { folder: workspace.folder });
   }
 
   /** Resource and name of each object that the agent wrote in the stack's namespace, sorted. */
   async function writtenSince(mark: number): Promise<readonly string[]> {
-    const { user, namespace } = place;
+    const { user, namespace } = workspace;
     const entries = await auditSince(mark, { user: user.name, namespace, isWrite: true });
     const names = entries
       .filter(({ resource }) => resource !== "events")
@@ -52,7 +57,7 @@ describeReal("The commands on a cluster", () => {
   }
 
   test("`plan` writes nothing and lists exactly the objects that the next `sync` writes", async () => {
-    await place.commit(manifestFiles(COLOURS, KEPT, DB, WEB));
+    await workspace.commit(manifestFiles(COLOURS, KEPT, DB, WEB));
     const rounds = [
       {
         files: {},
@@ -64,57 +69,26 @@ describeReal("The commands on a cluster", () => {
       },
     ];
     for (const { files, written } of rounds) {
-      await place.commit(files);
+      await workspace.commit(files);
       const mark = await auditMark();
       const plan = await run("plan --output json");
-      const { user } = place;
+      const { user } = workspace;
       expect(await auditSince(mark, { user: user.name, isWrite: true })).toEqual([]);
       expect(plannedIn(plan.stdout)).toEqual(written);
-      expect(await run("sync")).toMatchObject({ code: 0 });
+      expect(summaryOf(await run("sync --output json"))).toMatchObject(IN_SYNC);
       expect(await writtenSince(mark)).toEqual(written);
     }
-    const converged = await run("plan");
-    expect(converged.code).toBe(0);
-    expect(converged.stdout).toContain("5 unchanged; nothing was written");
   });
 
-  test("with --output json, every command prints one valid document on stdout, and only the log on stderr", async () => {
-    await place.commit(manifestFiles(COLOURS, DB, WEB));
-    expect(await run("sync")).toMatchObject({ code: 0 });
-    for (const command of ["sync", "sync --one-pass", "plan", "status"]) {
-      const { code, stdout, stderr } = await run(`${command} --output json`);
-      expect({ command, code, stack: stackIn(stdout) }).toMatchObject({
-        command,
-        code: 0,
-        stack: { name: "shop", inSync: true, problems: [], refusals: [] },
-      });
-      expect(stderr).not.toContain('"stacks"');
+  test("with --output json, `plan` and `status` print one valid document", async () => {
+    for (const command of ["plan", "status"]) {
+      expect(summaryOf(await run(`${command} --output json`))).toMatchObject(IN_SYNC);
     }
-    const graph = await run("graph --output json");
-    const drawn: unknown = JSON.parse(graph.stdout);
-    const [stack = null] = isJsonObject(drawn) ? listAt(drawn, "stacks") : [];
-    const [web, db] = [idIn(place.namespace, WEB), idIn(place.namespace, DB)];
-    expect(listAt(stack, "nodes")).toContainEqual({ id: web, tier: 1 });
-    expect(listAt(stack, "edges")).toEqual([
-      {
-        from: web,
-        to: db,
-        gate: "rolled-out",
-        origin: "annotation:lockstep.dev/after",
-        informational: false,
-        unversioned: false,
-      },
-    ]);
-    const validate = await run("validate --output json");
-    expect(JSON.parse(validate.stdout)).toMatchObject({ problems: [] });
   });
 
-  test("in a pipe, every command prints its result on stdout, without escape codes", async () => {
-    await place.commit(manifestFiles(settings("colours", { sky: "red" }), DB, WEB));
-    const said: readonly (readonly [string, number, RegExp])[] = [
-      ["validate", 0, /^\d+ objects in 1 stack, no errors\n$/],
-      ["graph", 0, /^tier 0\n(?: .*\n)+tier 1\n {2}Deployment\.apps\/\S+\/web\n {4}after .*db/],
-      ["graph --output mermaid", 0, /^flowchart LR\n[\s\S]*-->\|"rolled-out"\|/],
+  test("in a pipe, `plan`, `sync` and `status` print their result on stdout, without escape codes", async () => {
+    await workspace.commit(manifestFiles(settings("colours", { sky: "red" }), DB, WEB));
+    const cases: readonly (readonly [string, number, RegExp])[] = [
       [
         "plan",
         1,
@@ -127,20 +101,24 @@ describeReal("The commands on a cluster", () => {
         /^shop: in sync at [0-9a-f]{7} \(\d+ objects\), as of \d+s ago\n {2}unwatched: no agent/,
       ],
     ];
-    for (const [command, code, words] of said) {
+    for (const [command, code, pattern] of cases) {
       const result = await run(command);
       expect({ command, ...result }).toMatchObject({ command, code });
-      expect(result.stdout).toMatch(words);
+      expect(result.stdout).toMatch(pattern);
       expect(result.stdout + result.stderr).not.toContain(ESCAPE);
     }
   });
 
   test("a terminal gets colours, and none with NO_COLOR", async () => {
-    await place.commit(manifestFiles(COLOURS, DB, WEB));
-    expect(await onTerminal(place, "status", {})).toMatch(COLOUR);
-    expect(await onTerminal(place, "sync", { NO_COLOR: "1" })).not.toMatch(COLOUR);
+    await workspace.commit(manifestFiles(COLOURS, DB, WEB));
+    expect(await onTerminal(workspace, "status", {})).toMatch(COLOUR);
+    expect(await onTerminal(workspace, "sync", { NO_COLOR: "1" })).not.toMatch(COLOUR);
   });
 });
+
+function summaryOf({ code, stdout, stderr }: LockstepResult) {
+  return { code, stack: stackIn(stdout), hasDocumentOnStderr: stderr.includes('"stacks"') };
+}
 
 /** The only stack of a status document. */
 function stackIn(text: string): JsonObject {

@@ -13,9 +13,9 @@ import { chart, folderWith, runTool } from "../../support/stack/render-stack.ts"
 describeReal("credentials in the output of commands", () => {
   test("no command shows or adopts a password, or a value from the SOPS file of a stack that it does not run", async () => {
     const [password, decrypted] = ["typed-by-hand-4711", "decrypted-for-billing"];
-    const place = await openWorkspace();
-    onTestFinished(async () => place.close());
-    const { folder, namespace } = place;
+    const workspace = await openWorkspace();
+    onTestFinished(async () => workspace.close());
+    const { folder, namespace } = workspace;
     const keys = await folderWith({ "plain.yaml": `greeting: ${decrypted}\n` });
     const ageKeyFile = join(keys, "age.key");
     await runTool("age-keygen", "-o age.key", keys);
@@ -25,22 +25,22 @@ describeReal("credentials in the output of commands", () => {
       "shop/blog.json": JSON.stringify(deployment("blog"), undefined, 2),
       "shop/notes.json": JSON.stringify(settings("notes", { motd: "old" }), undefined, 2),
     };
-    await place.commit({
+    await workspace.commit({
       ...files,
       ...chart("billing", "app"),
       "billing/values.yaml": encrypted,
     });
     const source = { url: "repository.git", path: "billing" };
     const billing = { name: "billing", namespace, source, decryption: { ageKeyFile } };
-    await place.configure({ source: { path: "shop" }, more: [billing] });
+    await workspace.configure({ source: { path: "shop" }, more: [billing] });
     await mkdir(join(folder, "tree/shop"), { recursive: true });
     for (const [path, text] of Object.entries(files)) {
       await writeFile(join(folder, "tree", path), text);
     }
     let output = "";
-    async function run(...typed: readonly string[]): Promise<void> {
+    async function run(...args: readonly string[]): Promise<void> {
       const env = { PATH: pathWith("helm", "sops") };
-      const { stdout, stderr } = await lockstep([...typed, "--stack", "shop"], { folder, env });
+      const { stdout, stderr } = await lockstep([...args, "--stack", "shop"], { folder, env });
       output += stdout + stderr;
     }
     await run("sync");
@@ -61,11 +61,11 @@ describeReal("credentials in the output of commands", () => {
     );
     expect(blog).toBe(files["shop/blog.json"]);
     expect(notes).toBe(files["shop/notes.json"].replace("old", "new"));
-    const branch = await git(place.repository, ["log", "--patch", "lockstep/test/shop"]);
+    const branch = await git(workspace.repository, ["log", "--patch", "lockstep/test/shop"]);
     const state = await admin().list({
       apiVersion: "v1",
       kind: "ConfigMap",
-      namespace: place.agentNamespace,
+      namespace: workspace.agentNamespace,
     });
     for (const text of [output, branch, JSON.stringify(state)]) {
       expect(text).toContain("DB_PASSWORD");

@@ -9,17 +9,17 @@ const SLOW = { "test.lockstep.dev/ready-after": "2s" };
 
 /** `shop` depends on `infra`, in one repository. */
 async function open({ onTestFinished }: TestContext) {
-  const place = await openWorkspace();
-  onTestFinished(async () => place.close());
-  const { namespace } = place;
-  await place.configure({
+  const workspace = await openWorkspace();
+  onTestFinished(async () => workspace.close());
+  const { namespace } = workspace;
+  await workspace.configure({
     source: { path: "shop" },
     stack: { dependsOn: ["infra"] },
     more: [{ name: "infra", namespace, source: { url: "repository.git", path: "infra" } }],
   });
   return {
-    location: place,
-    run: async (...args: string[]) => lockstep(args, place),
+    workspace,
+    run: async (...args: string[]) => lockstep(args, workspace),
     deployment: async (name: string) =>
       admin().get({ apiVersion: "apps/v1", kind: "Deployment", namespace, name }),
   };
@@ -28,9 +28,9 @@ async function open({ onTestFinished }: TestContext) {
 describeReal("stacks[].dependsOn", () => {
   test.concurrent("one sync installs a CRD and a Namespace, then the stack that needs them", async (context) => {
     const { expect } = context;
-    const { location: place, run } = await open(context);
-    const [group, namespace] = [`${place.namespace}.example.com`, `${place.namespace}-new`];
-    await place.commit({
+    const { workspace, run } = await open(context);
+    const [group, namespace] = [`${workspace.namespace}.example.com`, `${workspace.namespace}-new`];
+    await workspace.commit({
       "infra/namespace.yaml": `{ apiVersion: v1, kind: Namespace, metadata: { name: ${namespace} } }`,
       "infra/crd.yaml": JSON.stringify({
         apiVersion: "apiextensions.k8s.io/v1",
@@ -65,15 +65,15 @@ describeReal("stacks[].dependsOn", () => {
 
   test.concurrent("a commit to both stacks waits for the agent that holds the dependency", async (context) => {
     const { expect } = context;
-    const { location: place, run, deployment } = await open(context);
+    const { workspace, run, deployment } = await open(context);
     async function commit(version: string): Promise<string> {
-      return place.commit({
+      return workspace.commit({
         "infra/db.yaml": versionedDeployment("db", version, { pod: SLOW }),
         "shop/web.yaml": versionedDeployment("web", version),
       });
     }
     const first = await commit("1.0.0");
-    const agent = spawnLockstep(["run", "infra"], place);
+    const agent = spawnLockstep(["run", "infra"], workspace);
     context.onTestFinished(async () => {
       agent.signal("SIGKILL");
       await agent.ended;
@@ -83,7 +83,7 @@ describeReal("stacks[].dependsOn", () => {
     // Its stored status is now "in sync", but for the commit before the next one.
     agent.signal("SIGSTOP");
     await commit("1.1.0");
-    const sync = spawnLockstep(["sync", "shop"], place);
+    const sync = spawnLockstep(["sync", "shop"], workspace);
     context.onTestFinished(() => sync.signal("SIGKILL"));
     await eventually("shop is held", () => sync.said().includes("Stack/infra"));
     agent.signal("SIGCONT");
@@ -96,10 +96,10 @@ describeReal("stacks[].dependsOn", () => {
   });
 
   test.concurrent("a downgrade in lockstep runs in reverse instead of blocking both stacks", async (context) => {
-    const { location: place, run } = await open(context);
+    const { workspace, run } = await open(context);
     const { expect } = context;
     for (const version of ["2.0.0", "1.0.0"]) {
-      await place.commit({
+      await workspace.commit({
         "infra/db.yaml": versionedDeployment("db", version),
         "shop/web.yaml": versionedDeployment("web", version, {
           own: { "lockstep.dev/after": "Deployment.apps/db@lockstep" },

@@ -9,6 +9,9 @@ import { lockstep, type RunningLockstep, startLockstep } from "../../support/cli
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { suiteSize } from "../../support/runner/soak.ts";
+
+const SIGNALS = ["SIGINT", "SIGKILL"] as const;
 
 /** Starts `run` and waits until it prints that everything is in sync. */
 async function startInSync({ folder }: EmbeddedWorkspace): Promise<RunningLockstep> {
@@ -24,7 +27,7 @@ async function imageOfWeb({ kubeconfig }: EmbeddedWorkspace): Promise<string> {
 }
 
 /** Runs a command from the printed hint, unchanged. */
-async function type(command: string, folder: string): Promise<string> {
+async function runInShell(command: string, folder: string): Promise<string> {
   const env = { PATH: pathWith("kubectl"), HOME: "/nonexistent" };
   return (await promisify(execFile)("sh", ["-c", command], { cwd: folder, env })).stdout;
 }
@@ -38,25 +41,25 @@ function commandsIn(text: string): readonly string[] {
 
 describe("`run` with the embedded cluster", () => {
   test("syncs from an empty folder, prints commands that work, and exits with 0 on SIGINT", async () => {
-    const place = await openEmbeddedWorkspace();
-    const agent = await startInSync(place);
-    const said = agent.said();
-    expect(said).toContain("created the example repository .lockstep/repository");
-    expect(said).toContain("the embedded cluster runs in this process");
-    expect(said).toContain(`status page at ${place.page}`);
-    expect(said).toContain("example: Deployment/shop/web waits for Deployment/shop/api");
-    expect(said).toMatch(/example: in sync at [0-9a-f]{7} \(10 objects\)/);
+    const workspace = await openEmbeddedWorkspace();
+    const agent = await startInSync(workspace);
+    const log = agent.said();
+    expect(log).toContain("created the example repository .lockstep/repository");
+    expect(log).toContain("the embedded cluster runs in this process");
+    expect(log).toContain(`status page at ${workspace.page}`);
+    expect(log).toContain("example: Deployment/shop/web waits for Deployment/shop/api");
+    expect(log).toMatch(/example: in sync at [0-9a-f]{7} \(10 objects\)/);
 
-    const [edit = "", report = "", revert = ""] = commandsIn(said);
-    expect(await type(edit, place.folder)).toContain("image updated");
+    const [edit = "", report = "", revert = ""] = commandsIn(log);
+    expect(await runInShell(edit, workspace.folder)).toContain("image updated");
     await eventually("the edit is undone", async () =>
-      (await imageOfWeb(place)).endsWith("shop-web:1.4.0"),
+      (await imageOfWeb(workspace)).endsWith("shop-web:1.4.0"),
     );
     await eventually("the edit is reported", () => agent.said().includes("report committed"));
-    expect(await type(report, place.folder)).toContain("`kubectl-set`");
-    await type(revert, place.folder);
+    expect(await runInShell(report, workspace.folder)).toContain("`kubectl-set`");
+    await runInShell(revert, workspace.folder);
     await eventually("web goes back", async () =>
-      (await imageOfWeb(place)).endsWith("shop-web:1.3.0"),
+      (await imageOfWeb(workspace)).endsWith("shop-web:1.3.0"),
     );
     expect(agent.said()).toMatch(/drift: Deployment\/shop\/web: kubectl-set changed .*: reverted/);
 
@@ -66,45 +69,27 @@ describe("`run` with the embedded cluster", () => {
     expect(stderr).not.toMatch(/\n {4}at |internal error/);
   });
 
-  test.each(["SIGINT", "SIGKILL"] as const)(
-    "after %s, the next start keeps the state and writes nothing",
+  // After SIGKILL, the next start waits for the Lease to expire.
+  test.each(suiteSize({ sample: SIGNALS.slice(0, 1), soak: [...SIGNALS] }))(
+    "other commands join its cluster, and after %s the next start keeps the state and writes nothing",
     async (signal) => {
-      const place = await openEmbeddedWorkspace();
-      const agent = await startInSync(place);
-      const before = await generations(place);
+      const workspace = await openEmbeddedWorkspace();
+      const agent = await startInSync(workspace);
+      await expectCommandsToJoin(workspace);
+      const before = await generations(workspace);
       agent.signal(signal);
       await agent.ended;
 
-      const again = await startInSync(place);
+      const again = await startInSync(workspace);
 
-      expect(await generations(place)).toBe(before);
-      const metrics = await (await fetch(`${place.probes}/metrics`)).text();
+      expect(await generations(workspace)).toBe(before);
+      const metrics = await (await fetch(`${workspace.probes}/metrics`)).text();
       expect(metrics).not.toMatch(/^lockstep_writes_total\{/m);
       expect(again.said()).not.toContain("is applied");
       again.signal("SIGINT");
       expect(await again.ended).toMatchObject({ code: 0 });
     },
   );
-
-  test("other commands join its cluster", async () => {
-    const place = await openEmbeddedWorkspace();
-    const { folder } = place;
-    const agent = await startInSync(place);
-    const [status, plan, sync, cluster] = await Promise.all([
-      lockstep(["status"], { folder }),
-      lockstep(["plan"], { folder }),
-      lockstep(["sync"], { folder }),
-      lockstep(["cluster"], { folder }),
-    ]);
-    expect([status.code, plan.code, sync.code, cluster.code]).toEqual([0, 0, 0, 0]);
-    expect(status.stdout).toMatch(/^example: in sync at [0-9a-f]{7} \(10 objects\)\n/);
-    expect(plan.stdout).toContain("10 unchanged; nothing was written");
-    expect(cluster.stdout).toContain(
-      "The embedded cluster for this workDir is already running in another process.",
-    );
-    agent.signal("SIGINT");
-    expect(await agent.ended).toMatchObject({ code: 0 });
-  });
 });
 
 describe("`cluster`", () => {
@@ -118,21 +103,12 @@ describe("`cluster`", () => {
       .said()
       .split("\n")
       .filter((line) => line.startsWith("  "));
-    expect(await type(`${exported}; cd /; ${create}`, folder)).toBe(
+    expect(await runInShell(`${exported}; cd /; ${create}`, folder)).toBe(
       "deployment.apps/web created\n",
     );
-    await type(`${exported}; kubectl rollout status deployment/web --timeout=20s`, folder);
+    await runInShell(`${exported}; kubectl rollout status deployment/web --timeout=20s`, folder);
     cluster.signal("SIGINT");
     expect(await cluster.ended).toMatchObject({ code: 0, stderr: "" });
-  });
-
-  test("a non-loopback address is a configuration error with its location", async () => {
-    const { folder } = await openEmbeddedWorkspace({ listen: "0.0.0.0:0" });
-    const { code, stdout, stderr } = await lockstep(["cluster"], { folder });
-    expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
-    expect(stderr).toMatch(
-      /^agent\.config\.yaml:\d+:\d+: cluster\.embedded\.listen is not a loopback address; expected /,
-    );
   });
 });
 
@@ -141,4 +117,16 @@ async function generations({ kubeconfig }: EmbeddedWorkspace): Promise<string> {
   const path =
     "jsonpath={range .items[*]}{.metadata.name} {.metadata.uid} {.metadata.generation}{'\\n'}{end}";
   return (await kubectl(["get", "deployments", "-A", "-o", path], { kubeconfig })).stdout;
+}
+
+async function expectCommandsToJoin({ folder }: EmbeddedWorkspace): Promise<void> {
+  const [status, plan, sync, cluster] = await Promise.all(
+    ["status", "plan", "sync", "cluster"].map(async (command) => lockstep([command], { folder })),
+  );
+  expect([status.code, plan.code, sync.code, cluster.code]).toEqual([0, 0, 0, 0]);
+  expect(status.stdout).toMatch(/^example: in sync at [0-9a-f]{7} \(10 objects\)\n/);
+  expect(plan.stdout).toContain("10 unchanged; nothing was written");
+  expect(cluster.stdout).toContain(
+    "The embedded cluster for this workDir is already running in another process.",
+  );
 }

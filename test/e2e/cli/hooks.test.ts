@@ -11,31 +11,34 @@ const SECRET = "a-secret-of-hooks";
 const COLOURS = settings("colours", { sky: "blue" });
 
 describeReal("webhooks in a running agent", () => {
-  let place: Workspace;
+  let workspace: Workspace;
   beforeAll(async () => {
-    place = await openWorkspace();
-    await place.commit(manifestFiles(COLOURS));
+    workspace = await openWorkspace();
+    await workspace.commit(manifestFiles(COLOURS));
   });
-  afterAll(async () => place.close());
+  afterAll(async () => workspace.close());
 
   test("logs the address, counts webhooks, follows a configuration change, and never shows the secret", async () => {
     const [first = 0, second = 0] = await freePorts(2);
-    await place.configure({ agent: hooksAt(first) });
-    const agent = startLockstep(["run"], { folder: place.folder, env: { HOOK_SECRET: SECRET } });
-    await eventually("it is ready", async () => (await fetch(`${place.probes}/readyz`)).ok);
+    await workspace.configure({ agent: hooksAt(first) });
+    const agent = startLockstep(["run"], {
+      folder: workspace.folder,
+      env: { HOOK_SECRET: SECRET },
+    });
+    await eventually("it is ready", async () => (await fetch(`${workspace.probes}/readyz`)).ok);
     expect(agent.said()).toContain(`listening for webhooks at http://127.0.0.1:${first}/hooks/git`);
 
     const headers = gitlabHeaders(SECRET);
     expect(await sendHook(first, { body: "{}", headers })).toMatchObject({ status: 202 });
     const forged = await sendHook(first, { body: "{}", headers: gitlabHeaders(`${SECRET}!`) });
     expect(forged.status).toBe(401);
-    const metrics = await (await fetch(`${place.probes}/metrics`)).text();
+    const metrics = await (await fetch(`${workspace.probes}/metrics`)).text();
     expect(metrics.split("\n").filter((line) => line.startsWith("lockstep_hooks_total"))).toEqual([
       'lockstep_hooks_total{outcome="rung"} 1',
       'lockstep_hooks_total{outcome="forged"} 1',
     ]);
 
-    await place.configure({ agent: hooksAt(second) });
+    await workspace.configure({ agent: hooksAt(second) });
     await eventually("the next address answers", async () => {
       const answer = await sendHook(second, { body: "{}", headers });
       return answer.status === 202;

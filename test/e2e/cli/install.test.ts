@@ -11,6 +11,7 @@ import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { manifestFiles, service, targetIn } from "../../support/manifests/kube-manifests.ts";
 import { reader, secret } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { suiteSize } from "../../support/runner/soak.ts";
 
 const TOKEN = "git-t0ken-of-the-test";
 const RBAC = "rbac.authorization.k8s.io/v1";
@@ -53,18 +54,22 @@ async function apply(items) {
 
 // The tests are the steps of one installation.
 describeReal("init, check and install", () => {
-  let place;
+  let workspace;
   let git;
   let installed = [];
   let account = "";
 
   beforeAll(async () => {
-    place = await openWorkspace();
-    account = `system:serviceaccount:${place.agentNamespace}:lockstep`;
-    await rm(join(place.folder, "agent.config.yaml"));
-    git = await startGitServer({ root: place.folder, token: TOKEN });
-    const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name: place.namespace } };
-    await place.commit(
+    workspace = await openWorkspace();
+    account = `system:serviceaccount:${workspace.agentNamespace}:lockstep`;
+    await rm(join(workspace.folder, "agent.config.yaml"));
+    git = await startGitServer({ root: workspace.folder, token: TOKEN });
+    const namespace = {
+      apiVersion: "v1",
+      kind: "Namespace",
+      metadata: { name: workspace.namespace },
+    };
+    await workspace.commit(
       manifestFiles(
         namespace,
         WEB,
@@ -79,30 +84,30 @@ describeReal("init, check and install", () => {
   });
   afterAll(async () => {
     await git.close();
-    await place.close();
+    await workspace.close();
   });
 
-  async function run(typed: string) {
+  async function run(commandLine: string) {
     const env = {
-      KUBECONFIG: place.user.kubeconfig,
+      KUBECONFIG: workspace.user.kubeconfig,
       GIT_TOKEN: TOKEN,
       NODE_EXTRA_CA_CERTS: git.caFile,
     };
-    return lockstep(typed.split(" "), { folder: place.folder, env });
+    return lockstep(commandLine.split(" "), { folder: workspace.folder, env });
   }
 
   async function editConfig(change, file = "agent.config.yaml") {
-    const config = parse(await readFile(join(place.folder, "agent.config.yaml"), "utf8"));
-    config.agent = { namespace: place.agentNamespace };
+    const config = parse(await readFile(join(workspace.folder, "agent.config.yaml"), "utf8"));
+    config.agent = { namespace: workspace.agentNamespace };
     Object.assign(config.stacks[0], change);
-    await writeFile(join(place.folder, file), stringify(config));
+    await writeFile(join(workspace.folder, file), stringify(config));
   }
 
   /** Does the kubelet's part. Only paths and ports differ from the generated pod. */
   async function preparePod() {
-    const folder = join(place.folder, "pod");
+    const folder = join(workspace.folder, "pod");
     await mkdir(folder);
-    const token = await kubectl(["-n", place.agentNamespace, "create", "token", "lockstep"]);
+    const token = await kubectl(["-n", workspace.agentNamespace, "create", "token", "lockstep"]);
     await writeFile(join(folder, "token"), token.stdout);
     await writeFile(join(folder, "ca.crt"), realCluster().ca);
     const config = parse(
@@ -111,8 +116,8 @@ describeReal("init, check and install", () => {
     expect(config.cluster.connect).toBe("in-cluster");
     Object.assign(config.agent, {
       workDir: "work",
-      page: new URL(place.page).host,
-      probes: new URL(place.probes).host,
+      page: new URL(workspace.page).host,
+      probes: new URL(workspace.probes).host,
     });
     await writeFile(join(folder, "agent.config.yaml"), stringify(config));
     const [container] = installed.at(-1).spec.template.spec.containers;
@@ -136,7 +141,7 @@ describeReal("init, check and install", () => {
     await eventually(
       "the agent is in sync",
       async () => {
-        const { stacks } = await (await fetch(`${place.page}/status.json`)).json();
+        const { stacks } = await (await fetch(`${workspace.page}/status.json`)).json();
         expect(stacks[0]).toMatchObject({
           inSync: true,
           revision,
@@ -151,7 +156,7 @@ describeReal("init, check and install", () => {
   test("the three commands write nothing to the cluster, and kubectl accepts the result", async () => {
     const mark = await auditMark();
     expect(
-      await run(`init ${git.url}/repository.git --token-env GIT_TOKEN -n ${place.namespace}`),
+      await run(`init ${git.url}/repository.git --token-env GIT_TOKEN -n ${workspace.namespace}`),
     ).toMatchObject({ code: 0 });
     await editConfig({ schedule: "* * * * * *", secrets: { window: "0s" } });
     const check = await run("check");
@@ -165,7 +170,7 @@ describeReal("init, check and install", () => {
       'create secret generic lockstep-credentials --from-literal=GIT_TOKEN="$GIT_TOKEN"',
     );
     expect(stdout + stderr).not.toContain(TOKEN);
-    const writes = await auditSince(mark, { user: place.user.name, isWrite: true });
+    const writes = await auditSince(mark, { user: workspace.user.name, isWrite: true });
     expect(writes.filter(({ group }) => group !== "authorization.k8s.io")).toEqual([]);
 
     expect(await kubectl(["apply", "-f", "-"], { input: stdout })).toMatchObject({
@@ -174,12 +179,12 @@ describeReal("init, check and install", () => {
     });
     installed = parseAllDocuments(stdout).map((each) => each.toJS());
     expect(installed.filter(({ kind }) => kind === "Namespace")).toMatchObject([
-      { metadata: { name: place.agentNamespace } },
+      { metadata: { name: workspace.agentNamespace } },
     ]);
     for (const denied of [
       "get secrets -n default",
-      `delete namespace/${place.namespace}`,
-      `patch configmap/lockstep-agent.config -n ${place.agentNamespace}`,
+      `delete namespace/${workspace.namespace}`,
+      `patch configmap/lockstep-agent.config -n ${workspace.agentNamespace}`,
     ]) {
       expect((await kubectl(["auth", "can-i", ...denied.split(" "), "--as", account])).stdout).toBe(
         "no\n",
@@ -193,23 +198,25 @@ describeReal("init, check and install", () => {
     const agent = startLockstep(pod.args, pod);
     await inSyncAt(expect.any(String));
     for (const each of [secret("db", {}), INGRESS, AUTOSCALER, ROLE, BINDING]) {
-      expect(await admin().get(targetIn(place.namespace, each))).toMatchObject({ kind: each.kind });
+      expect(await admin().get(targetIn(workspace.namespace, each))).toMatchObject({
+        kind: each.kind,
+      });
     }
     const [ingressFile] = Object.keys(manifestFiles(INGRESS));
     await inSyncAt(
-      await place.commit({
+      await workspace.commit({
         ...manifestFiles(secret("db", { password: "two" })),
         [ingressFile]: null,
       }),
     );
     await eventually("the pods restart", async () => {
-      const { metadata } = await admin().get(targetIn(place.namespace, WEB));
+      const { metadata } = await admin().get(targetIn(workspace.namespace, WEB));
       return metadata.annotations["deployment.kubernetes.io/revision"] === "2";
     });
-    expect((await kubectl(["-n", place.namespace, "get", "ingress"])).stdout).toBe("");
-    await inSyncAt(await place.commit(manifestFiles(NEW_WEB)));
-    await inSyncAt(await place.commit(manifestFiles(WEB)));
-    const { stacks } = await (await fetch(`${place.page}/status.json`)).json();
+    expect((await kubectl(["-n", workspace.namespace, "get", "ingress"])).stdout).toBe("");
+    await inSyncAt(await workspace.commit(manifestFiles(NEW_WEB)));
+    await inSyncAt(await workspace.commit(manifestFiles(WEB)));
+    const { stacks } = await (await fetch(`${workspace.page}/status.json`)).json();
     expect(stacks[0].lints.map(({ where }) => where)).toContain("permissions");
     expect(await lockstep(["check"], pod)).toMatchObject({ code: 0 });
     agent.signal("SIGTERM");
@@ -220,23 +227,26 @@ describeReal("init, check and install", () => {
         code === 403 && !(verb === "list" && (namespace === "" || /part-of|applyset/.test(uri))),
     );
     expect(denied.map(briefEntry)).toEqual([]);
-    await place.commit(manifestFiles(INGRESS));
+    await workspace.commit(manifestFiles(INGRESS));
   });
 
-  test.each([0, 1])("check names exactly the rules that were removed: half %i", async (half) => {
-    const roles = installed.filter(({ rules }) => rules !== undefined);
-    function split(role, isRemoved) {
-      return role.rules.filter((_, index) => (index % 2 === half) === isRemoved);
-    }
-    await apply(roles.map((role) => ({ ...role, rules: split(role, false) })));
-    const missing = roles
-      .map((role) => ({ namespace: role.metadata.namespace ?? "", rules: split(role, true) }))
-      .filter(({ rules }) => rules.length > 0);
-    const { code, stdout } = await run("check -o json");
-    expect(JSON.parse(stdout).checks.at(-1)).toMatchObject({ result: "failed", missing });
-    expect(code).toBe(1);
-    await apply(roles);
-  });
+  test.each(suiteSize({ sample: [0], soak: [0, 1] }))(
+    "check names exactly the rules that were removed: half %i",
+    async (half) => {
+      const roles = installed.filter(({ rules }) => rules !== undefined);
+      function split(role, isRemoved) {
+        return role.rules.filter((_, index) => (index % 2 === half) === isRemoved);
+      }
+      await apply(roles.map((role) => ({ ...role, rules: split(role, false) })));
+      const missing = roles
+        .map((role) => ({ namespace: role.metadata.namespace ?? "", rules: split(role, true) }))
+        .filter(({ rules }) => rules.length > 0);
+      const { code, stdout } = await run("check -o json");
+      expect(JSON.parse(stdout).checks.at(-1)).toMatchObject({ result: "failed", missing });
+      expect(code).toBe(1);
+      await apply(roles);
+    },
+  );
 
   test("check fails without escalate, unless the account holds what the role grants", async () => {
     const roles = installed.filter(({ rules }) => rules !== undefined);
@@ -261,7 +271,7 @@ describeReal("init, check and install", () => {
     await editConfig({ serviceAccount: "default" }, "tenant.yaml");
     const { items } = JSON.parse((await run("install --config tenant.yaml -o json")).stdout);
     expect(
-      items.filter(({ rules, metadata }) => rules && metadata.namespace === place.namespace),
+      items.filter(({ rules, metadata }) => rules && metadata.namespace === workspace.namespace),
     ).toMatchObject([
       {
         rules: [
@@ -273,7 +283,7 @@ describeReal("init, check and install", () => {
     const { code, stdout } = await run("check --config tenant.yaml");
     expect(code).toBe(1);
     expect(stdout).toContain(`ok      permissions: ${account} has all`);
-    expect(stdout).toContain(`system:serviceaccount:${place.namespace}:default lacks`);
+    expect(stdout).toContain(`system:serviceaccount:${workspace.namespace}:default lacks`);
     expect(stdout).toContain(
       "resources: [secrets], verbs: [get, list, watch, create, patch, delete]",
     );

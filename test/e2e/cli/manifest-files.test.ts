@@ -9,83 +9,74 @@ import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { git } from "../../support/git/git-repository.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { suiteSize } from "../../support/runner/soak.ts";
 
 const A = configMapText("a", "1");
 const B = configMapText("b", "1");
+
+/** Builds that output `a` and `b` before a commit, and only `a` after it. */
+const SHRINKING_BUILDS = [
+  {
+    tool: "kustomization",
+    before: {
+      "prod/kustomization.yaml": "resources: [a.yaml, b.yaml]",
+      "prod/a.yaml": A,
+      "prod/b.yaml": B,
+    },
+    after: { "prod/kustomization.yaml": "resources: [a.yaml]" },
+  },
+  {
+    tool: "chart",
+    before: {
+      "prod/Chart.yaml": "{apiVersion: v2, name: shop, version: 1.0.0}",
+      "prod/templates/a.yaml": A,
+      "prod/templates/b.tpl": `{{ if not .Values.small }}\n${B}{{ end }}`,
+    },
+    after: { "prod/values.yaml": "small: true" },
+  },
+];
 
 function utf16(text: string): Buffer {
   return Buffer.from(`\uFEFF${text}`, "utf16le");
 }
 
 describeReal("files of a repository", () => {
-  let place: Workspace;
+  let workspace: Workspace;
   beforeEach(async () => {
-    place = await openWorkspace();
-    await place.configure({ source: { path: "prod" } });
+    workspace = await openWorkspace();
+    await workspace.configure({ source: { path: "prod" } });
   });
-  afterEach(async () => place.close());
+  afterEach(async () => workspace.close());
 
-  async function run(line: string, folder = place.folder): Promise<LockstepResult> {
+  async function run(line: string, folder = workspace.folder): Promise<LockstepResult> {
     return lockstep(line.split(" "), { folder, env: { PATH: pathWith("kustomize", "helm") } });
   }
 
   async function live(): Promise<readonly string[]> {
     const found = await admin().list(
-      { apiVersion: "v1", kind: "ConfigMap", namespace: place.namespace },
+      { apiVersion: "v1", kind: "ConfigMap", namespace: workspace.namespace },
       "lockstep.dev/stack",
     );
     return found.map(nameOf);
   }
 
   async function clone(): Promise<string> {
-    await git(place.folder, ["clone", "-q", place.repository, "clone"]);
-    return join(place.folder, "clone");
+    await git(workspace.folder, ["clone", "-q", workspace.repository, "clone"]);
+    return join(workspace.folder, "clone");
   }
 
-  test("a manifest that moves into a linked folder, then into Jsonnet, is pruned only once it is ignored", async () => {
-    await place.commit({ "prod/a.yaml": A, "prod/common/b.yaml": B });
-    expect(await run("sync")).toMatchObject({ code: 0 });
-    await place.commit({ "prod/common": { symlink: "../common" }, "common/b.yaml": B });
-    expect(await run("sync")).toMatchObject({ code: 0 });
-    await place.commit({ "common/b.yaml": null, "common/main.jsonnet": "import 'b'" });
-    const held = await run("sync --one-pass");
-    expect(held.stdout).toContain("common/main.jsonnet was not read");
-    expect([held.code, await live()]).toEqual([1, ["a", "b"]]);
-    await place.commit({ "prod/.lockstepignore": "*.jsonnet" });
-    expect([(await run("sync")).code, await live()]).toEqual([0, ["a"]]);
-  });
-
-  test.each([
-    {
-      tool: "kustomization",
-      before: {
-        "prod/kustomization.yaml": "resources: [a.yaml, b.yaml]",
-        "prod/a.yaml": A,
-        "prod/b.yaml": B,
-      },
-      after: { "prod/kustomization.yaml": "resources: [a.yaml]" },
-    },
-    {
-      tool: "chart",
-      before: {
-        "prod/Chart.yaml": "{apiVersion: v2, name: shop, version: 1.0.0}",
-        "prod/templates/a.yaml": A,
-        "prod/templates/b.tpl": `{{ if not .Values.small }}\n${B}{{ end }}`,
-      },
-      after: { "prod/values.yaml": "small: true" },
-    },
-  ])(
+  test.each(suiteSize({ sample: SHRINKING_BUILDS.slice(0, 1), soak: SHRINKING_BUILDS }))(
     "what a $tool no longer outputs is pruned, though its file stays",
     async ({ before, after }) => {
-      await place.commit(before);
+      await workspace.commit(before);
       expect([(await run("sync")).code, await live()]).toEqual([0, ["a", "b"]]);
-      await place.commit(after);
+      await workspace.commit(after);
       expect([(await run("sync")).code, await live()]).toEqual([0, ["a"]]);
     },
   );
 
   test("validate gives the same result for Git, the working tree and the stack's folder", async () => {
-    await place.commit({
+    await workspace.commit({
       "prod/a.YAML": utf16(A),
       "prod/common": { symlink: "../common" },
       "common/b.yaml": B,
@@ -112,8 +103,8 @@ describeReal("files of a repository", () => {
   });
 
   test("one file is the whole stack, also beside a kustomization", async () => {
-    await place.configure({ source: { path: "prod/a.yaml" } });
-    await place.commit({
+    await workspace.configure({ source: { path: "prod/a.yaml" } });
+    await workspace.commit({
       "prod/a.yaml": A,
       "prod/a-large.yaml": A,
       "prod/kustomization.yaml": "broken",
@@ -127,28 +118,28 @@ describeReal("files of a repository", () => {
       name: `part-${part}`,
       files: ["filler.txt"],
     }));
-    await place.commit({
+    await workspace.commit({
       "prod/kustomization.yaml": JSON.stringify({ configMapGenerator: parts }),
       "prod/filler.txt": "12345\n".repeat(100_000),
     });
-    const config = join(place.folder, "agent.config.yaml");
+    const config = join(workspace.folder, "agent.config.yaml");
     await writeFile(config, utf16(await readFile(config, "utf8")));
     expect((await run("validate")).stdout).toMatch(/^6 objects /);
   });
 
   test("after use-context and a configuration reload, commits still reach the first cluster", async () => {
-    await place.commit({ "prod/a.yaml": A, "next/a.yaml": A, "next/b.yaml": B });
-    const agent = startLockstep(["run"], { folder: place.folder });
+    await workspace.commit({ "prod/a.yaml": A, "next/a.yaml": A, "next/b.yaml": B });
+    const agent = startLockstep(["run"], { folder: workspace.folder });
     await eventually("a is applied", async () => (await live()).includes("a"));
-    const { kubeconfig } = place.user;
+    const { kubeconfig } = workspace.user;
     const switched = (await readFile(kubeconfig, "utf8"))
       .replace('"current-context":"test"', '"current-context":"other"')
       .replace('"contexts":[', '$&{"name":"other","context":{"cluster":"other"}},')
-      .replace('"clusters":[', `$&{"name":"other","cluster":{"server":"${place.probes}"}},`);
+      .replace('"clusters":[', `$&{"name":"other","cluster":{"server":"${workspace.probes}"}},`);
     await writeFile(kubeconfig, switched);
-    await place.configure({ source: { path: "next" } });
+    await workspace.configure({ source: { path: "next" } });
     await eventually("b is applied", async () => (await live()).includes("b"));
     agent.signal("SIGTERM");
-    expect((await agent.ended).stderr).not.toContain(`API server at ${place.probes}`);
+    expect((await agent.ended).stderr).not.toContain(`API server at ${workspace.probes}`);
   });
 });

@@ -36,27 +36,27 @@ async function dashboardQueries(): Promise<string[]> {
 
 describeReal("Monitoring", () => {
   test("the log, notifications, dashboard and alerts show a rollout, a fight, a broken commit and a Git outage", async () => {
-    const place = await openWorkspace();
-    onTestFinished(async () => place.close());
-    const query = await startPrometheus(new URL(place.probes).host);
+    const workspace = await openWorkspace();
+    onTestFinished(async () => workspace.close());
+    const query = await startPrometheus(new URL(workspace.probes).host);
     const { folder, source, server } = await hostRepository("an https server");
     const [hook, silent] = [await startReceiver(), await startReceiver(() => undefined)];
     const notifications = [
       { type: "slack", urlEnv: "SLACK" },
       { type: "webhook", url: hook.url, secretEnv: "KEY" },
     ];
-    await place.configure({
+    await workspace.configure({
       source,
       stack: { notifications, schedule: "* * * * * *", fights: { budget: 2 } },
     });
     await commitFiles(folder, { files: manifestFiles(SKY) });
     const agent = startLockstep(["run", ...JSON_LOG], {
-      folder: place.folder,
+      folder: workspace.folder,
       env: { SLACK: silent.url, KEY: "s3cret-key" },
     });
     await eventually("the rollout is announced", () => hook.requests.length > 0);
 
-    const target = targetIn(place.namespace, SKY);
+    const target = targetIn(workspace.namespace, SKY);
     for (const colour of ["red", "green", "grey"]) {
       await eventually(
         "it is blue",
@@ -84,7 +84,7 @@ describeReal("Monitoring", () => {
     agent.signal("SIGTERM");
     expect((await agent.ended).code).toBe(0);
     const log = parseLog(agent.said());
-    const object = idIn(place.namespace, SKY);
+    const object = idIn(workspace.namespace, SKY);
     expect(
       log
         .filter((each) => each.object === object && each.outcome === "written")
@@ -103,20 +103,20 @@ describeReal("Monitoring", () => {
   });
 
   test("a restart repeats no notification, and a configuration error is JSON too", async () => {
-    const place = await openWorkspace();
-    onTestFinished(async () => place.close());
+    const workspace = await openWorkspace();
+    onTestFinished(async () => workspace.close());
     const { url, requests } = await startReceiver();
-    await place.configure({ stack: { notifications: [{ type: "slack", url }] } });
-    const commit = await place.commit(manifestFiles(SKY));
-    const { stderr } = await lockstep(["sync", ...JSON_LOG], place);
+    await workspace.configure({ stack: { notifications: [{ type: "slack", url }] } });
+    const commit = await workspace.commit(manifestFiles(SKY));
+    const { stderr } = await lockstep(["sync", ...JSON_LOG], workspace);
     expect(parseLog(stderr)).toContainEqual(expect.objectContaining({ action: "create" }));
-    await lockstep(["sync"], place);
+    await lockstep(["sync"], workspace);
     expect(requests.map(({ body }) => JSON.parse(body).text)).toEqual([
       `shop on test: rolled out commit ${commit.slice(0, 7)}`,
     ]);
 
-    await place.configure({ stack: { notifications: [{ type: "webhook", url }] } });
-    const refused = await lockstep(["run", ...JSON_LOG], place);
+    await workspace.configure({ stack: { notifications: [{ type: "webhook", url }] } });
+    const refused = await lockstep(["run", ...JSON_LOG], workspace);
     expect(refused.code).toBe(2);
     expect(parseLog(refused.stderr)).toMatchObject([
       { level: "error", msg: expect.stringContaining("needs one signing secret") },

@@ -21,30 +21,30 @@ function orphansIn({ stdout }: LockstepResult): readonly string[] {
 }
 
 describeReal("one stack of a config with two, in one repository", () => {
-  let place: Workspace;
+  let workspace: Workspace;
   beforeAll(async () => {
-    place = await openWorkspace();
-    const { namespace } = place;
+    workspace = await openWorkspace();
+    const { namespace } = workspace;
     const source = { url: "repository.git", path: "billing" };
-    await place.configure({
+    await workspace.configure({
       source: { path: "shop" },
       more: [{ name: "billing", source, namespace }],
     });
-    await commitFiles(place.repository, {
+    await commitFiles(workspace.repository, {
       files: { ...inFolder("shop", { ...KEPT, ...GONE, ...MOVED }), "billing/note.md": "nothing" },
     });
     await run("sync");
-    await git(place.repository, ["branch", "topic", "main"]);
+    await git(workspace.repository, ["branch", "topic", "main"]);
   });
-  afterAll(async () => place.close());
+  afterAll(async () => workspace.close());
 
-  async function run(...typed: readonly string[]): Promise<LockstepResult> {
+  async function run(...args: readonly string[]): Promise<LockstepResult> {
     const options = ["--stack", "shop", "--output", "json"];
-    return lockstep([...typed, ...options], { folder: place.folder });
+    return lockstep([...args, ...options], { folder: workspace.folder });
   }
 
   test("an object that moves to the other stack's folder is kept by plan --ref, plan and sync", async () => {
-    const topic = await commitFiles(place.repository, {
+    const topic = await commitFiles(workspace.repository, {
       branch: "topic",
       files: {
         "shop/configmap-gone.yaml": null,
@@ -54,7 +54,7 @@ describeReal("one stack of a config with two, in one repository", () => {
     });
     const expected = ["prune gone", "keep moved"];
     expect(orphansIn(await run("plan", "--ref", "topic"))).toEqual(expected);
-    await git(place.repository, ["update-ref", "refs/heads/main", topic]);
+    await git(workspace.repository, ["update-ref", "refs/heads/main", topic]);
     expect(orphansIn(await run("plan"))).toEqual(expected);
     const synced = await run("sync");
     expect([synced.code, orphansIn(synced)]).toEqual([0, ["keep moved"]]);

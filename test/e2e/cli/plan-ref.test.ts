@@ -19,6 +19,7 @@ import {
   marked,
   settings,
 } from "../../support/manifests/kube-manifests.ts";
+import { suiteSize } from "../../support/runner/soak.ts";
 
 const DB = deployment("db");
 const WEB = marked(deployment("web"), {
@@ -35,6 +36,8 @@ const TOPIC: Files = {
   ),
   "configmap-gone.yaml": null,
 };
+
+const TOPIC_ACTIONS = ["apply colours", "apply db", "apply new", "prune gone"];
 
 function documentOf(stdout: string): JsonObject {
   const document: unknown = JSON.parse(stdout);
@@ -54,23 +57,23 @@ function actionsIn({ stdout }: LockstepResult): readonly string[] {
 }
 
 describeReal("a plan of unmerged changes", () => {
-  let place: Workspace;
+  let workspace: Workspace;
   let topic = "";
   beforeAll(async () => {
-    place = await openWorkspace();
-    await place.commit(manifestFiles(DB, WEB, COLOURS, GONE));
+    workspace = await openWorkspace();
+    await workspace.commit(manifestFiles(DB, WEB, COLOURS, GONE));
     await run("sync");
-    await git(place.repository, ["branch", "topic", "main"]);
-    topic = await commitFiles(place.repository, { branch: "topic", files: TOPIC });
+    await git(workspace.repository, ["branch", "topic", "main"]);
+    topic = await commitFiles(workspace.repository, { branch: "topic", files: TOPIC });
   });
-  afterAll(async () => place.close());
+  afterAll(async () => workspace.close());
 
-  async function run(...typed: readonly string[]): Promise<LockstepResult> {
-    return lockstep([...typed, "--output", "json"], { folder: place.folder });
+  async function run(...args: readonly string[]): Promise<LockstepResult> {
+    return lockstep([...args, "--output", "json"], { folder: workspace.folder });
   }
 
   async function writesSince(mark: number): Promise<readonly string[]> {
-    const { user, namespace } = place;
+    const { user, namespace } = workspace;
     const entries = await auditSince(mark, { user: user.name, namespace, isWrite: true });
     const kept = entries.filter(({ resource, code }) => resource !== "events" && code < 300);
     return [
@@ -78,10 +81,10 @@ describeReal("a plan of unmerged changes", () => {
     ].toSorted();
   }
 
-  test.each(["topic", "commit", "folder"])(
+  test.each(suiteSize({ sample: ["folder"], soak: ["commit", "folder"] }))(
     "the plan of a %s shows what merging would do, and writes nothing",
     async (what) => {
-      const folder = join(place.folder, "working-tree");
+      const folder = join(workspace.folder, "working-tree");
       await mkdir(folder, { recursive: true });
       const files = { ...manifestFiles(WEB), ...TOPIC };
       await Promise.all(
@@ -90,30 +93,22 @@ describeReal("a plan of unmerged changes", () => {
         ),
       );
       const mark = await auditMark();
-      const options = {
-        topic: ["--ref", "topic"],
-        commit: ["--ref", topic],
-        folder: ["--path", folder],
-      };
-      const planned = await run(
-        "plan",
-        ...(Object.entries(options).find(([key]) => key === what)?.[1] ?? []),
-      );
-      expect([planned.code, actionsIn(planned)]).toEqual([
-        1,
-        ["apply colours", "apply db", "apply new", "prune gone"],
-      ]);
+      const options = what === "commit" ? ["--ref", topic] : ["--path", folder];
+      const planned = await run("plan", ...options);
+      expect([planned.code, actionsIn(planned)]).toEqual([1, TOPIC_ACTIONS]);
       expect(await writesSince(mark)).toEqual([]);
     },
   );
 
-  test("merging the branch writes exactly what was planned", async () => {
-    const planned = actionsIn(await run("plan", "--ref", "topic"));
-    await git(place.repository, ["update-ref", "refs/heads/main", topic]);
+  test("the plan of a branch writes nothing, and merging the branch writes exactly what was planned", async () => {
     const mark = await auditMark();
+    const planned = await run("plan", "--ref", "topic");
+    expect([planned.code, actionsIn(planned)]).toEqual([1, TOPIC_ACTIONS]);
+    expect(await writesSince(mark)).toEqual([]);
+    await git(workspace.repository, ["update-ref", "refs/heads/main", topic]);
     const { code, stdout } = await run("sync");
     expect([code, valueAt(documentOf(stdout), "stacks", 0, "inSync")]).toEqual([0, true]);
-    expect(await writesSince(mark)).toEqual(planned);
+    expect(await writesSince(mark)).toEqual(TOPIC_ACTIONS);
   });
 
   test("a missing branch or folder is reported", async () => {

@@ -9,6 +9,7 @@ import { openPreviewedStack } from "../../support/forge/previewed-stack.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
 import { deployment, service, settings } from "../../support/manifests/kube-manifests.ts";
 import { manifestText } from "../../support/manifests/manifest-text.ts";
+import { suiteSize } from "../../support/runner/soak.ts";
 import { runTool } from "../../support/stack/render-stack.ts";
 
 function app(name: string, version: string, after?: string, more: JsonObject = {}): string {
@@ -209,7 +210,10 @@ describeReal("Previews on Gitea", () => {
       "shop/login.yaml": await encrypt(secret("login", { a: "hidden-new" }), dataOnly),
       "shop/map.yaml": manifestText(settings("map", { a: "visible" })),
     });
-    for (const output of ["text", "json", "markdown"]) {
+    for (const output of suiteSize({
+      sample: ["text", "json"],
+      soak: ["text", "json", "markdown"],
+    })) {
       const { stdout } = await shop.run("plan", "--ref=plan", "--show-content", "-o", output);
       expect(stdout).toMatch(/visible[^]*image[^]*\(secret\)/);
       expect(stdout).not.toMatch(/hidden|aGlkZGVu/);

@@ -21,9 +21,9 @@ describeReal("Promotion through Gitea", () => {
 
     /** An agent with its own user, namespaces and work folder. */
     async function openCluster(name: string, branch: string, stack: JsonObject = {}) {
-      const place = await openWorkspace();
-      onTestFinished(async () => place.close());
-      await place.configure({
+      const workspace = await openWorkspace();
+      onTestFinished(async () => workspace.close());
+      await workspace.configure({
         cluster: { name },
         source: {
           url: `${gitea.url}/${repository}.git`,
@@ -33,9 +33,9 @@ describeReal("Promotion through Gitea", () => {
         },
         stack: { schedule: "* * * * * *", ...stack },
       });
-      const options = { folder: place.folder, env: { TOKEN: token }, timeoutMs: 300_000 };
+      const options = { folder: workspace.folder, env: { TOKEN: token }, timeoutMs: 300_000 };
       return {
-        location: place,
+        workspace,
         start() {
           const agent = spawnLockstep(["run"], options);
           async function kill(): Promise<void> {
@@ -58,7 +58,7 @@ describeReal("Promotion through Gitea", () => {
           eventually(
             `the promotion is ${state}`,
             async () => {
-              const [status] = (await (await fetch(`${place.page}/status.json`)).json()).stacks;
+              const [status] = (await (await fetch(`${workspace.page}/status.json`)).json()).stacks;
               if (status.promotion?.commit === commit && status.promotion.state === state) {
                 return status.promotion;
               }
@@ -71,7 +71,7 @@ describeReal("Promotion through Gitea", () => {
           const sets = await admin().list({
             apiVersion: "apps/v1",
             kind: "ReplicaSet",
-            namespace: place.namespace,
+            namespace: workspace.namespace,
           });
           return new Set(
             sets.map((each) => textAt(each, "spec", "template", "spec", "containers", 0, "image")),
@@ -132,7 +132,7 @@ describeReal("Promotion through Gitea", () => {
     await admin().delete({
       apiVersion: "coordination.k8s.io/v1",
       kind: "Lease",
-      namespace: staging.location.agentNamespace,
+      namespace: staging.workspace.agentNamespace,
       name: "lockstep-shop",
     });
     staging.start();

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { request } from "undici";
-import { expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { type JsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
 import { generationOf } from "../../../src/core/model/object/live-object.ts";
 import { type QuickStart, runQuickStart } from "../../support/cli/quick-start.ts";
@@ -32,8 +32,38 @@ async function imageOf({ cluster }: QuickStart): Promise<string> {
   return textAt(web, "spec", "template", "spec", "containers", 0, "image") ?? "";
 }
 
+let newcomer: QuickStart;
+beforeAll(async () => {
+  newcomer = await runQuickStart();
+});
+afterAll(async () => newcomer.close());
+
+// The tests share one agent. This one is first because it needs an empty report branch.
+test("on the embedded cluster, drift causes one report commit, and its end another", async () => {
+  const settings = { apiVersion: "v1", kind: "ConfigMap", namespace: "shop", name: "settings" };
+  const data = objectAt(await newcomer.cluster.get(settings), "data") ?? {};
+  const [key = ""] = Object.keys(data);
+  expect(await reportBranchOf(newcomer)).toEqual([]);
+
+  await newcomer.cluster.patch(settings, { merge: { data: { [key]: "odd" } } }, { as: "painter" });
+
+  await eventually(
+    "a report and its end",
+    async () => (await reportBranchOf(newcomer)).length === 2,
+  );
+  expect(await reportBranchOf(newcomer)).toEqual([
+    `Drift of example on demo: ConfigMap/shop/settings data.${key} by painter`,
+    expect.stringContaining("No drift of example on demo"),
+  ]);
+  const first: unknown = JSON.parse(
+    await git(newcomer.repository, ["show", `${REPORT_BRANCH}~1:drift-reports/demo/example.json`]),
+  );
+  expect(first).toMatchObject({
+    entries: [{ path: `/data/${key}`, live: "odd", manager: "painter" }],
+  });
+});
+
 test("the first start serves the page and syncs; a kubectl edit is reverted and reported", async () => {
-  const newcomer = await runQuickStart();
   const page = await request(newcomer.page);
   expect(page.statusCode).toBe(200);
   expect(await page.body.text()).toContain("in sync");
@@ -51,16 +81,12 @@ test("the first start serves the page and syncs; a kubectl edit is reverted and 
     return report.includes("kubectl-edit") && report.includes("6.6.6");
   });
   expect(newcomer.agent.said()).toContain("kubectl-edit changed");
-
-  newcomer.agent.signal("SIGINT");
-  expect(await newcomer.agent.ended).toMatchObject({ code: 0 });
 });
 
 test("on the embedded cluster, an upgrade in one commit rolls out Elasticsearch, Kibana, then APM Server", async () => {
-  const newcomer = await runQuickStart();
   const versions = await watchVersions(newcomer.cluster.address, ELASTIC);
 
-  await raiseElastic(newcomer);
+  await upgradeElastic(newcomer);
 
   await eventually("all run 9.1.0", () => versions.seen().includes("ApmServer runs 9.1.0"));
   await versions.stop();
@@ -72,7 +98,6 @@ test("on the embedded cluster, an upgrade in one commit rolls out Elasticsearch,
 });
 
 test("on the embedded cluster, fields added by three other managers are removed, and nothing else changes", async () => {
-  const newcomer = await runQuickStart();
   const { cluster } = newcomer;
   const before = await cluster.get(WEB);
 
@@ -101,39 +126,19 @@ test("on the embedded cluster, fields added by three other managers are removed,
   await kubectl(["annotate", "-n", "shop", "deployment/web", "note=1"], newcomer);
 
   await eventually("all three are gone", async () => {
-    expect(essenceOf(await cluster.get(WEB))).toEqual(essenceOf(before));
+    expect(withoutVolatileFields(await cluster.get(WEB))).toEqual(withoutVolatileFields(before));
     return true;
   });
   expect(generationOf(await cluster.get(WEB))).toBeGreaterThan(generationOf(before) ?? 0);
 });
 
-test("on the embedded cluster, drift causes one report commit, and its end another", async () => {
-  const newcomer = await runQuickStart();
-  const settings = { apiVersion: "v1", kind: "ConfigMap", namespace: "shop", name: "settings" };
-  const data = objectAt(await newcomer.cluster.get(settings), "data") ?? {};
-  const [key = ""] = Object.keys(data);
-  expect(await reportBranchOf(newcomer)).toEqual([]);
-
-  await newcomer.cluster.patch(settings, { merge: { data: { [key]: "odd" } } }, { as: "painter" });
-
-  await eventually(
-    "a report and its end",
-    async () => (await reportBranchOf(newcomer)).length === 2,
-  );
-  expect(await reportBranchOf(newcomer)).toEqual([
-    `Drift of example on demo: ConfigMap/shop/settings data.${key} by painter`,
-    expect.stringContaining("No drift of example on demo"),
-  ]);
-  const first: unknown = JSON.parse(
-    await git(newcomer.repository, ["show", `${REPORT_BRANCH}~1:drift-reports/demo/example.json`]),
-  );
-  expect(first).toMatchObject({
-    entries: [{ path: `/data/${key}`, live: "odd", manager: "painter" }],
-  });
+test("SIGINT stops the agent with exit code 0", async () => {
+  newcomer.agent.signal("SIGINT");
+  expect(await newcomer.agent.ended).toMatchObject({ code: 0 });
 });
 
 /** The object without the fields that change with every write. */
-function essenceOf(object: JsonObject): JsonObject {
+function withoutVolatileFields(object: JsonObject): JsonObject {
   const { status: _status, ...rest } = object;
   const {
     resourceVersion: _version,
@@ -146,7 +151,7 @@ function essenceOf(object: JsonObject): JsonObject {
   return { ...rest, metadata: { ...metadata, annotations } };
 }
 
-async function raiseElastic({ repository }: QuickStart): Promise<void> {
+async function upgradeElastic({ repository }: QuickStart): Promise<void> {
   for (const file of ["elasticsearch", "kibana", "apm-server"]) {
     const path = join(repository, "elastic", `${file}.yaml`);
     await writeFile(path, (await readFile(path, "utf8")).replace("8.19.2", "9.1.0"));

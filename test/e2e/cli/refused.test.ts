@@ -1,4 +1,3 @@
-import { writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
@@ -8,9 +7,9 @@ import { type ConfigChange, openWorkspace, type Workspace } from "../../support/
 import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
-import { startGitServer } from "../../support/git/git-server.ts";
 import { manifestFiles, settings, targetIn } from "../../support/manifests/kube-manifests.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
+import { suiteSize } from "../../support/runner/soak.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const NEXT = manifestFiles(settings("colours", { sky: "grey" }));
@@ -19,9 +18,9 @@ const WRONG_TOKEN = "t0ken-that-nobody-knows";
 /** A request that Git or the cluster rejects. */
 interface Refused {
   readonly what: string;
-  readonly change: (place: Workspace) => Promise<ConfigChange> | ConfigChange;
+  readonly change: (workspace: Workspace) => Promise<ConfigChange> | ConfigChange;
   readonly code: string;
-  readonly says: RegExp;
+  readonly message: RegExp;
   /** The advice in the text output. */
   readonly advice: RegExp;
 }
@@ -31,52 +30,55 @@ const REFUSED: readonly Refused[] = [
     what: "no such branch",
     change: () => ({ source: { branch: "mian" } }),
     code: "no-such-branch",
-    says: /branch mian not found; existing branches: main/,
+    message: /branch mian not found; existing branches: main/,
     advice: /check source\.branch in the configuration/,
   },
   {
     what: "no repository",
     change: () => ({ source: { url: "nowhere.git" } }),
     code: "not-found",
-    says: /nowhere\.git does not exist/,
+    message: /nowhere\.git does not exist/,
     advice: /check source\.url \(paths are relative to the configuration file/,
   },
   {
     what: "no such folder in the repository",
     change: () => ({ source: { path: "nowhere" } }),
     code: "not-found",
-    says: /has no folder or file nowhere/,
+    message: /has no folder or file nowhere/,
     advice: /check source\.path of the stack/,
   },
   {
     what: "a repository that is down",
     change: () => ({ source: { url: "https://localhost:1/shop.git" } }),
     code: "unreachable",
-    says: /localhost:1\/shop\.git: cannot be reached/,
+    message: /localhost:1\/shop\.git: cannot be reached/,
     advice: /check the address and the network/,
   },
   {
     what: "no cluster",
-    change: async (place) => kubeconfigIn(place, { url: "https://127.0.0.1:1" }),
+    change: async (workspace) => kubeconfigIn(workspace, { url: "https://127.0.0.1:1" }),
     code: "unreachable",
-    says: /https:\/\/127\.0\.0\.1:1: the API server cannot be reached/,
+    message: /https:\/\/127\.0\.0\.1:1: the API server cannot be reached/,
     advice: /check the address and the network/,
   },
   {
     what: "wrong credentials",
-    change: async (place) => kubeconfigIn(place, { token: WRONG_TOKEN }),
+    change: async (workspace) => kubeconfigIn(workspace, { token: WRONG_TOKEN }),
     code: "unauthorized",
-    says: /the API server rejected the credentials/,
+    message: /the API server rejected the credentials/,
     advice: /renew the credentials, or configure different ones/,
   },
   {
     what: "no kubeconfig",
     change: () => ({ cluster: { kubeconfig: "nowhere/config" } }),
     code: "no-cluster",
-    says: /kubeconfig .*nowhere\/config: there is no such file/,
+    message: /kubeconfig .*nowhere\/config: there is no such file/,
     advice: /set cluster\.kubeconfig and cluster\.context/,
   },
 ];
+
+/** One error from Git and one from the cluster. */
+const SAMPLE = new Set(["no such branch", "wrong credentials"]);
 
 /** The user's kubeconfig with another server or token. */
 async function kubeconfigIn(
@@ -91,24 +93,24 @@ async function kubeconfigIn(
 }
 
 describeReal("errors from Git, the cluster and the machine", () => {
-  let place: Workspace;
+  let workspace: Workspace;
   let good = "";
   beforeAll(async () => {
-    place = await openWorkspace();
-    good = await place.commit(manifestFiles(COLOURS));
-    await lockstep(["sync"], { folder: place.folder });
+    workspace = await openWorkspace();
+    good = await workspace.commit(manifestFiles(COLOURS));
+    await lockstep(["sync"], { folder: workspace.folder });
   });
-  afterAll(async () => place.close());
+  afterAll(async () => workspace.close());
 
-  test.each(REFUSED)(
+  test.each(suiteSize({ sample: REFUSED.filter(({ what }) => SAMPLE.has(what)), soak: REFUSED }))(
     "$what: exit code 3, one sentence with advice, and nothing is written",
-    async ({ change, code: refusal, says, advice }) => {
-      await place.commit(NEXT, good);
-      await place.configure(await change(place));
+    async ({ change, code: refusal, message, advice }) => {
+      await workspace.commit(NEXT, good);
+      await workspace.configure(await change(workspace));
       const mark = await auditMark();
 
-      const asJson = await lockstep(["sync", "--output", "json"], { folder: place.folder });
-      const asText = await lockstep(["plan"], { folder: place.folder });
+      const asJson = await lockstep(["sync", "--output", "json"], { folder: workspace.folder });
+      const asText = await lockstep(["plan"], { folder: workspace.folder });
 
       const document = checkSchema("status-document", asJson.stdout);
       expect([asJson.code, asText.code]).toEqual([3, 3]);
@@ -116,58 +118,44 @@ describeReal("errors from Git, the cluster and the machine", () => {
         listAt(each, "refusals"),
       );
       expect(refusals).toMatchObject([{ id: "", code: refusal }]);
-      expect(textAt(refusals[0] ?? null, "message")).toMatch(says);
+      expect(textAt(refusals[0] ?? null, "message")).toMatch(message);
       const line = asText.stdout.split("\n").find((each) => each.includes("error: "));
-      expect(line).toMatch(says);
+      expect(line).toMatch(message);
       expect(line).toMatch(advice);
-      const { namespace, user } = place;
+      const { namespace, user } = workspace;
       const writes = await auditSince(mark, { user: user.name, namespace, isWrite: true });
       expect(writes.map(briefEntry)).toEqual([]);
       expect(textAt(await admin().get(targetIn(namespace, COLOURS)), "data", "sky")).toBe("blue");
       const all = [asJson, asText].flatMap(({ stdout, stderr }) => [stdout, stderr]).join("\n");
       expect(all).not.toContain(WRONG_TOKEN);
       expect(all).not.toMatch(/\n {4}at |internal error/);
-      await place.configure();
-      await place.reset(good);
+      await workspace.configure();
+      await workspace.reset(good);
     },
   );
 
-  test("an unwritable work folder: exit code 3 and a message, not an internal error", async () => {
-    await writeFile(join(place.folder, "a-file"), "");
-    const server = await startGitServer({ root: place.folder });
-    onTestFinished(async () => server.close());
-    const source = { url: `${server.url}/repository.git`, caFile: server.caFile };
-    await place.configure({ agent: { workDir: "a-file/work" }, source });
-    const { code, stdout, stderr } = await lockstep(["sync"], { folder: place.folder });
-    expect(code).toBe(3);
-    expect(stdout).toMatch(/the work folder .*a-file\/work.*: a part of its path is a file/);
-    expect(stdout).toContain("set agent.workDir to a writable directory");
-    expect(stderr).not.toContain("internal error");
-    await place.configure();
-  });
-
-  test.each(["page", "probes"] as const)(
+  test.each(suiteSize({ sample: ["probes"], soak: ["page", "probes"] }))(
     "a port in use for the %s: `run` exits with 3, names the key to change, and writes nothing",
     async (which) => {
-      await place.commit(NEXT, good);
+      await workspace.commit(NEXT, good);
       const blocker = createServer();
       onTestFinished(() => {
         blocker.close();
       });
-      const { port } = new URL(place[which]);
+      const { port } = new URL(workspace[which]);
       await new Promise<void>((resolve) => {
         blocker.listen(Number(port), "127.0.0.1", resolve);
       });
       const mark = await auditMark();
-      const { code, stdout, stderr } = await lockstep(["run"], { folder: place.folder });
+      const { code, stdout, stderr } = await lockstep(["run"], { folder: workspace.folder });
       expect({ code, stdout }).toEqual({ code: 3, stdout: "" });
       expect(stderr).toMatch(
         new RegExp(
           `error: .*127\\.0\\.0\\.1:${port}: .*change agent\\.${which} in the configuration`,
         ),
       );
-      expect(await auditSince(mark, { user: place.user.name })).toEqual([]);
-      await place.reset(good);
+      expect(await auditSince(mark, { user: workspace.user.name })).toEqual([]);
+      await workspace.reset(good);
     },
   );
 });

@@ -21,24 +21,24 @@ const SKY = settings("sky", { colour: "blue" });
 const WEB = deployment("web");
 
 describeReal("lockstep release with the rights of the shipped rbac.yaml", () => {
-  let place: Workspace;
+  let workspace: Workspace;
   beforeEach(async () => {
-    place = await openWorkspace();
-    const kubeconfig = await grantShippedRights(place);
-    await place.configure({ cluster: { kubeconfig } });
-    await place.commit(manifestFiles(SKY, WEB));
+    workspace = await openWorkspace();
+    const kubeconfig = await grantShippedRights(workspace);
+    await workspace.configure({ cluster: { kubeconfig } });
+    await workspace.commit(manifestFiles(SKY, WEB));
     await run("sync");
-    await place.configure({ cluster: { kubeconfig }, stack: { mode: "off" } });
+    await workspace.configure({ cluster: { kubeconfig }, stack: { mode: "off" } });
   });
-  afterEach(async () => place.close());
+  afterEach(async () => workspace.close());
 
-  async function run(...typed: readonly string[]): Promise<LockstepResult> {
-    return lockstep(typed, { folder: place.folder });
+  async function run(...args: readonly string[]): Promise<LockstepResult> {
+    return lockstep(args, { folder: workspace.folder });
   }
 
   /** Removes one verb on one resource from the agent's role. */
   async function revoke(role: string, { resource, verb }: { resource: string; verb: string }) {
-    const name = `${role}-${place.namespace}`;
+    const name = `${role}-${workspace.namespace}`;
     const target = { apiVersion: "rbac.authorization.k8s.io/v1", kind: "ClusterRole", name };
     const live = await admin().get(target);
     const rules = listAt(live, "rules").flatMap((rule) => {
@@ -53,17 +53,17 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
       ];
     });
     await admin().patch(target, { merge: { rules } });
-    const account = `system:serviceaccount:${place.agentNamespace}:lockstep`;
+    const account = `system:serviceaccount:${workspace.agentNamespace}:lockstep`;
     await eventually("the right is gone", async () =>
-      (await mayStill(account, { resource, verb })) ? undefined : true,
+      (await isAllowed(account, { resource, verb })) ? undefined : true,
     );
   }
 
-  async function mayStill(
+  async function isAllowed(
     user: string,
     { resource, verb }: { resource: string; verb: string },
   ): Promise<boolean> {
-    const resourceAttributes = { namespace: place.namespace, verb, resource };
+    const resourceAttributes = { namespace: workspace.namespace, verb, resource };
     const review = await admin().create({
       apiVersion: "authorization.k8s.io/v1",
       kind: "SubjectAccessReview",
@@ -74,7 +74,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
   }
 
   async function entries(manifest: JsonObject): Promise<readonly string[]> {
-    return entriesOf(await admin().get(targetIn(place.namespace, manifest)));
+    return entriesOf(await admin().get(targetIn(workspace.namespace, manifest)));
   }
 
   test("they suffice to release a whole stack and delete its state ConfigMap and Lease", async () => {
@@ -84,10 +84,12 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     expect(released.stdout).toContain("2 objects released");
     expect([...(await entries(SKY)), ...(await entries(WEB))]).not.toContain("lockstep Apply");
     await eventually("nothing of the stack is in the agent's namespace", async () => {
-      const found = await Promise.all(ownObjects(place).map(async (each) => admin().find(each)));
+      const found = await Promise.all(
+        ownObjects(workspace).map(async (each) => admin().find(each)),
+      );
       return found.every((each) => each === undefined) ? true : undefined;
     });
-    const account = `system:serviceaccount:${place.agentNamespace}:lockstep`;
+    const account = `system:serviceaccount:${workspace.agentNamespace}:lockstep`;
     const sent = await auditSince(mark, { user: account });
     expect(sent.filter(({ code }) => code === 403)).toEqual([]);
   });
@@ -98,18 +100,18 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     expect(released.code).toBe(1);
     const objects = listAt(checkSchema("release-document", released.stdout), "objects");
     expect(objects.map((each) => [textAt(each, "id"), textAt(each, "outcome")])).toEqual([
-      [idIn(place.namespace, SKY), "refused"],
-      [idIn(place.namespace, WEB), "released"],
+      [idIn(workspace.namespace, SKY), "refused"],
+      [idIn(workspace.namespace, WEB), "released"],
     ]);
     expect(textAt(objects[0], "message")).toMatch(
       /^ConfigMap\/\S+\/sky: .*cannot patch resource "configmaps".*; grant the permission, or retry as a user who has it$/,
     );
     expect(await entries(SKY)).toContain("lockstep Apply");
-    expect(await admin().find(parentOf(place))).toBeDefined();
+    expect(await admin().find(stateConfigMapOf(workspace))).toBeDefined();
 
-    const object = await run("release", idIn(place.namespace, SKY));
+    const object = await run("release", idIn(workspace.namespace, SKY));
     expect(object.code).toBe(1);
-    expect(object.stdout).toContain(`failed ${idIn(place.namespace, SKY)}: `);
+    expect(object.stdout).toContain(`failed ${idIn(workspace.namespace, SKY)}: `);
   });
 
   test("if a kind may not be listed, the exit code is 3 and the state ConfigMap stays", async () => {
@@ -121,20 +123,24 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     );
     expect(await entries(SKY)).toContain("lockstep Apply");
     expect(await entries(WEB)).not.toContain("lockstep Apply");
-    expect(await admin().find(parentOf(place))).toBeDefined();
+    expect(await admin().find(stateConfigMapOf(workspace))).toBeDefined();
 
-    const kubeconfig = place.user.kubeconfig;
-    await place.configure({ cluster: { kubeconfig }, stack: { mode: "off" } });
+    const kubeconfig = workspace.user.kubeconfig;
+    await workspace.configure({ cluster: { kubeconfig }, stack: { mode: "off" } });
     expect((await run("release", "shop")).code).toBe(0);
     expect(await entries(SKY)).not.toContain("lockstep Apply");
   });
 });
 
-function parentOf({ agentNamespace: namespace }: Workspace): Target {
+function stateConfigMapOf({ agentNamespace: namespace }: Workspace): Target {
   return { apiVersion: "v1", kind: "ConfigMap", namespace, name: "lockstep-shop" };
 }
 
-function ownObjects(place: Workspace): readonly Target[] {
-  const lease = { ...parentOf(place), apiVersion: "coordination.k8s.io/v1", kind: "Lease" };
-  return [parentOf(place), lease];
+function ownObjects(workspace: Workspace): readonly Target[] {
+  const lease = {
+    ...stateConfigMapOf(workspace),
+    apiVersion: "coordination.k8s.io/v1",
+    kind: "Lease",
+  };
+  return [stateConfigMapOf(workspace), lease];
 }

@@ -11,32 +11,32 @@ import { eventually } from "../../support/runner/eventually.ts";
 const COLOURS = settings("colours", { sky: "blue" });
 
 describeReal("A configuration that changes while the agent runs", () => {
-  let place: Workspace;
+  let workspace: Workspace;
   beforeAll(async () => {
-    place = await openWorkspace();
+    workspace = await openWorkspace();
   });
-  afterAll(async () => place.close());
+  afterAll(async () => workspace.close());
 
   async function sky(): Promise<string | undefined> {
-    const found = await admin().find(targetIn(place.namespace, COLOURS));
+    const found = await admin().find(targetIn(workspace.namespace, COLOURS));
     return textAt(found ?? {}, "data", "sky");
   }
 
   test("is applied without a restart; an invalid one is rejected, and the old one stays active", async () => {
-    await place.configure({ stack: { mode: "observe" } });
-    await place.commit(manifestFiles(COLOURS));
-    const agent = startLockstep(["run"], { folder: place.folder });
-    await eventually("it has looked", async () => (await fetch(`${place.probes}/readyz`)).ok);
+    await workspace.configure({ stack: { mode: "observe" } });
+    await workspace.commit(manifestFiles(COLOURS));
+    const agent = startLockstep(["run"], { folder: workspace.folder });
+    await eventually("it has looked", async () => (await fetch(`${workspace.probes}/readyz`)).ok);
     expect(await sky()).toBeUndefined();
 
-    await place.configure({ stack: { mode: "enforce" } });
+    await workspace.configure({ stack: { mode: "enforce" } });
     await eventually("it enforces", async () => (await sky()) === "blue");
 
-    await appendFile(join(place.folder, "agent.config.yaml"), "\nstakcs: []\n");
+    await appendFile(join(workspace.folder, "agent.config.yaml"), "\nstakcs: []\n");
     await eventually("the broken one is refused", () =>
       agent.said().includes("the previous one stays active"),
     );
-    await place.commit(manifestFiles(settings("colours", { sky: "grey" })));
+    await workspace.commit(manifestFiles(settings("colours", { sky: "grey" })));
     await eventually("the old one works", async () => (await sky()) === "grey");
 
     agent.signal("SIGTERM");

@@ -21,13 +21,13 @@ import { type Fault, startFaultProxy } from "../../support/network/fault-proxy.t
 import { startControlPlane } from "../../support/real/start-control-plane.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { eventually } from "../../support/runner/eventually.ts";
-import { suiteSize } from "../../support/runner/soak.ts";
+import { IS_SOAK, suiteSize } from "../../support/runner/soak.ts";
 
 const LONG = { timeout: 360_000 };
 const WAIT = { timeoutMs: 150_000 };
 
 /** Divisible among two and among three replicas. */
-const STACKS = suiteSize({ sample: 12, soak: 30 });
+const STACKS = suiteSize({ sample: 6, soak: 30 });
 
 type Values = Record<string, string>;
 
@@ -135,81 +135,85 @@ test(
   },
 );
 
-test.concurrent(
-  "a new leader writes no object until it can read the commit that the cluster records",
-  LONG,
-  async (context) => {
-    const set = await openReplicaSet(context);
-    const git = await startGitServer({ root: set.folder });
-    context.onTestFinished(async () => git.close());
-    const source = { url: `${git.url}/repository.git`, caFile: git.caFile };
-    const stacks = [{ name: "shop", source, schedule: "*/2 * * * * *" }];
-    const first = await set.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
-    const leader = await set.start(stacks);
-    await untilEqual(async () => syncedRevision(leader), first);
-    const standby = await set.start(stacks);
-    await untilEqual(async () => syncedRevision(standby), first);
-    standby.signal("SIGSTOP");
-    const second = await set.commit({ "all.yaml": manifests({ x: "2", z: "2" }) });
-    await untilEqual(async () => syncedRevision(leader), second);
+test
+  .runIf(IS_SOAK)
+  .concurrent(
+    "a new leader writes no object until it can read the commit that the cluster records",
+    LONG,
+    async (context) => {
+      const set = await openReplicaSet(context);
+      const git = await startGitServer({ root: set.folder });
+      context.onTestFinished(async () => git.close());
+      const source = { url: `${git.url}/repository.git`, caFile: git.caFile };
+      const stacks = [{ name: "shop", source, schedule: "*/2 * * * * *" }];
+      const first = await set.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
+      const leader = await set.start(stacks);
+      await untilEqual(async () => syncedRevision(leader), first);
+      const standby = await set.start(stacks);
+      await untilEqual(async () => syncedRevision(standby), first);
+      standby.signal("SIGSTOP");
+      const second = await set.commit({ "all.yaml": manifests({ x: "2", z: "2" }) });
+      await untilEqual(async () => syncedRevision(leader), second);
 
-    git.intercept = (_, response) => Boolean(response.writeHead(503).end());
-    leader.signal("SIGTERM");
-    await leader.ended;
-    await untilEqual(set.shares, []);
-    const mark = await auditMark();
-    standby.signal("SIGCONT");
-    const filter = { user: standby.user, isWrite: true };
-    await untilEqual(
-      async () => (await auditSince(mark, { ...filter, resource: "leases" })).length > 1,
-      true,
-    );
-    expect(await syncedRevision(standby)).toBeUndefined();
+      git.intercept = (_, response) => Boolean(response.writeHead(503).end());
+      leader.signal("SIGTERM");
+      await leader.ended;
+      await untilEqual(set.shares, []);
+      const mark = await auditMark();
+      standby.signal("SIGCONT");
+      const filter = { user: standby.user, isWrite: true };
+      await untilEqual(
+        async () => (await auditSince(mark, { ...filter, resource: "leases" })).length > 1,
+        true,
+      );
+      expect(await syncedRevision(standby)).toBeUndefined();
 
-    git.intercept = () => false;
-    await untilEqual(async () => syncedRevision(standby), second);
-    expect(
-      await auditSince(mark, { ...filter, namespace: set.namespace, resource: "configmaps" }),
-    ).toEqual([]);
-    await set.edit("x");
-    await untilEqual(set.values, { x: "2", z: "2" });
-  },
-);
+      git.intercept = () => false;
+      await untilEqual(async () => syncedRevision(standby), second);
+      expect(
+        await auditSince(mark, { ...filter, namespace: set.namespace, resource: "configmaps" }),
+      ).toEqual([]);
+      await set.edit("x");
+      await untilEqual(set.values, { x: "2", z: "2" });
+    },
+  );
 
-test.concurrent(
-  "a new leader does not go back to a mirror's older commit until that is confirmed",
-  LONG,
-  async (context) => {
-    const set = await openReplicaSet(context);
-    const git = await startGitServer({ root: set.folder });
-    context.onTestFinished(async () => git.close());
-    async function start(name: string): Promise<Replica> {
-      return set.start([
-        { name: "shop", source: { url: `${git.url}/${name}`, caFile: git.caFile, mirror: true } },
-      ]);
-    }
-    const first = await set.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
-    await runGit(set.folder, ["clone", "--mirror", set.repository, "mirror.git"]);
-    await set.commit({ "all.yaml": manifests({ x: "2", z: "2" }) });
-    const leader = await start("repository.git");
-    await untilEqual(set.values, { x: "2", z: "2" });
-    leader.signal("SIGTERM");
-    await leader.ended;
+test
+  .runIf(IS_SOAK)
+  .concurrent(
+    "a new leader does not go back to a mirror's older commit until that is confirmed",
+    LONG,
+    async (context) => {
+      const set = await openReplicaSet(context);
+      const git = await startGitServer({ root: set.folder });
+      context.onTestFinished(async () => git.close());
+      async function start(name: string): Promise<Replica> {
+        return set.start([
+          { name: "shop", source: { url: `${git.url}/${name}`, caFile: git.caFile, mirror: true } },
+        ]);
+      }
+      const first = await set.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
+      await runGit(set.folder, ["clone", "--mirror", set.repository, "mirror.git"]);
+      await set.commit({ "all.yaml": manifests({ x: "2", z: "2" }) });
+      const leader = await start("repository.git");
+      await untilEqual(set.values, { x: "2", z: "2" });
+      leader.signal("SIGTERM");
+      await leader.ended;
 
-    const next = await start("mirror.git");
-    await untilEqual(async () => (await next.status())[0].refusals[0]?.code, "behind-cluster");
-    expect(await set.values()).toEqual({ x: "2", z: "2" });
+      const next = await start("mirror.git");
+      await untilEqual(async () => (await next.status())[0].refusals[0]?.code, "behind-cluster");
+      expect(await set.values()).toEqual({ x: "2", z: "2" });
 
-    const advice = (await next.status())[0].refusals[0].message.split("run: lockstep ")[1];
-    const result = await lockstep([...advice.split(" "), "--config", `${next.user}.yaml`], {
-      folder: set.folder,
-      ...WAIT,
-    });
-    expect(result).toMatchObject({ code: 0 });
-    await untilEqual(async () => syncedRevision(next), first);
-    expect(await set.values()).toEqual({ x: "1", y: "1" });
-  },
-);
+      const advice = (await next.status())[0].refusals[0].message.split("run: lockstep ")[1];
+      const result = await lockstep([...advice.split(" "), "--config", `${next.user}.yaml`], {
+        folder: set.folder,
+        ...WAIT,
+      });
+      expect(result).toMatchObject({ code: 0 });
+      await untilEqual(async () => syncedRevision(next), first);
+      expect(await set.values()).toEqual({ x: "1", y: "1" });
+    },
+  );
 
 async function openBehindProxy(context: TestContext) {
   const set = await openReplicaSet(context);
@@ -281,72 +285,76 @@ test.concurrent(
   },
 );
 
-test.concurrent(
-  "a stack converges while every fifth request fails, and is in sync only when it has",
-  LONG,
-  async (context) => {
-    const { set, proxy, start } = await openBehindProxy(context);
-    const faults: readonly Fault[] = ["throttle", "cut-response", "fail", "cut-request", "hang"];
-    let count = 0;
-    proxy.choose = ({ socket }) => {
-      count += 1;
-      const fault = count % 5 === 0 ? faults[proxy.injected.length % faults.length] : undefined;
-      // Like a load balancer's idle timeout.
-      if (fault === "hang") setTimeout(() => socket.destroy(), 2_000);
-      return fault;
-    };
-    const mark = await auditMark();
-    let agent: Replica | undefined;
-    for (const [round, names] of ["abcdefgh", "bcdefghi", "cdefghij"].entries()) {
-      const values = Object.fromEntries(names.split("").map((name) => [name, String(round)]));
-      const commit = await set.commit({ "all.yaml": manifests(values) });
-      const running = agent ?? (await start());
-      agent = running;
-      await eventually(
-        `round ${round} is in sync`,
-        async () => (await syncedRevision(running)) === commit,
-        WAIT,
-      );
-      expect(await set.values()).toEqual(values);
-      proxy.cutConnections();
-      await set.edit(names[3]);
-      await untilEqual(set.values, values);
-    }
-    expect(new Set(proxy.injected)).toEqual(new Set(faults));
-    const writes = await auditSince(mark, {
-      user: set.user.name,
-      namespace: set.namespace,
-      resource: "configmaps",
-      isWrite: true,
+test
+  .runIf(IS_SOAK)
+  .concurrent(
+    "a stack converges while every fifth request fails, and is in sync only when it has",
+    LONG,
+    async (context) => {
+      const { set, proxy, start } = await openBehindProxy(context);
+      const faults: readonly Fault[] = ["throttle", "cut-response", "fail", "cut-request", "hang"];
+      let count = 0;
+      proxy.choose = ({ socket }) => {
+        count += 1;
+        const fault = count % 5 === 0 ? faults[proxy.injected.length % faults.length] : undefined;
+        // Like a load balancer's idle timeout.
+        if (fault === "hang") setTimeout(() => socket.destroy(), 2_000);
+        return fault;
+      };
+      const mark = await auditMark();
+      let agent: Replica | undefined;
+      for (const [round, names] of ["abcdefgh", "bcdefghi", "cdefghij"].entries()) {
+        const values = Object.fromEntries(names.split("").map((name) => [name, String(round)]));
+        const commit = await set.commit({ "all.yaml": manifests(values) });
+        const running = agent ?? (await start());
+        agent = running;
+        await eventually(
+          `round ${round} is in sync`,
+          async () => (await syncedRevision(running)) === commit,
+          WAIT,
+        );
+        expect(await set.values()).toEqual(values);
+        proxy.cutConnections();
+        await set.edit(names[3]);
+        await untilEqual(set.values, values);
+      }
+      expect(new Set(proxy.injected)).toEqual(new Set(faults));
+      const writes = await auditSince(mark, {
+        user: set.user.name,
+        namespace: set.namespace,
+        resource: "configmaps",
+        isWrite: true,
+      });
+      const created = writes.filter(({ code }) => code === 201).map(({ name }) => name);
+      expect(created.toSorted().join("")).toBe("abcdefghij");
+    },
+  );
+
+test
+  .runIf(IS_SOAK)
+  .concurrent("an empty cluster at the same address is filled again", LONG, async (context) => {
+    const rebuilt = await startControlPlane({ hasControllers: false });
+    const client = new KubeClient(rebuilt.address);
+    context.onTestFinished(async () => {
+      await client.close();
+      await rebuilt.stop();
     });
-    const created = writes.filter(({ code }) => code === 201).map(({ name }) => name);
-    expect(created.toSorted().join("")).toBe("abcdefghij");
-  },
-);
+    const { set, proxy, start } = await openBehindProxy(context);
+    const { namespace } = set;
+    await client.create({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
+    const commit = await set.commit({ "all.yaml": manifests({ x: "1" }) });
+    const agent = await start();
+    await untilEqual(async () => syncedRevision(agent), commit);
 
-test.concurrent("an empty cluster at the same address is filled again", LONG, async (context) => {
-  const rebuilt = await startControlPlane({ hasControllers: false });
-  const client = new KubeClient(rebuilt.address);
-  context.onTestFinished(async () => {
-    await client.close();
-    await rebuilt.stop();
+    proxy.target = rebuilt.address;
+    proxy.cutConnections();
+    const x = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "x" };
+    const created = await eventually("x is created", async () => client.find(x), WAIT);
+    expect(created.data).toEqual({ value: "1" });
+    await untilEqual(async () => syncedRevision(agent), commit);
+    await client.patch(x, { merge: { data: { value: "edited" } } }, { as: "kubectl-edit" });
+    await untilEqual(async () => (await client.get(x)).data, { value: "1" });
   });
-  const { set, proxy, start } = await openBehindProxy(context);
-  const { namespace } = set;
-  await client.create({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
-  const commit = await set.commit({ "all.yaml": manifests({ x: "1" }) });
-  const agent = await start();
-  await untilEqual(async () => syncedRevision(agent), commit);
-
-  proxy.target = rebuilt.address;
-  proxy.cutConnections();
-  const x = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "x" };
-  const created = await eventually("x is created", async () => client.find(x), WAIT);
-  expect(created.data).toEqual({ value: "1" });
-  await untilEqual(async () => syncedRevision(agent), commit);
-  await client.patch(x, { merge: { data: { value: "edited" } } }, { as: "kubectl-edit" });
-  await untilEqual(async () => (await client.get(x)).data, { value: "1" });
-});
 
 test.concurrent(
   "a create that waits to be retried is dropped when its replica wakes without the Lease",

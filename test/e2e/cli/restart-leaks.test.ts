@@ -19,6 +19,7 @@ import { git } from "../../support/git/git-repository.ts";
 import { manifestFiles } from "../../support/manifests/kube-manifests.ts";
 import { reader, secret } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { suiteSize } from "../../support/runner/soak.ts";
 
 const WEB = reader("web", "live", "own");
 const API = reader("api", "live");
@@ -31,22 +32,22 @@ class Planted {
   readonly whole: JsonObject[] = [];
 
   text(name: string): string {
-    const made = randomBytes(18).toString("hex");
-    this.#texts.set(name, made);
-    return made;
+    const value = randomBytes(18).toString("hex");
+    this.#texts.set(name, value);
+    return value;
   }
 
   /** A Secret with one random value, labelled so that the agent watches it. */
   secret(name: string, what: string): JsonObject {
-    const made = secret(name, {
+    const value = secret(name, {
       password: this.text(what),
       [`key of ${what}`.replaceAll(" ", "-")]: "x",
     });
-    this.whole.push(objectAt(made, "data") ?? {});
-    return made;
+    this.whole.push(objectAt(value, "data") ?? {});
+    return value;
   }
 
-  leaksIn(told: Readonly<Record<string, string>>): readonly string[] {
+  leaksIn(outputs: Readonly<Record<string, string>>): readonly string[] {
     const needles = [
       ...[...this.#texts].flatMap(([name, text]) => needlesOf(name, text)),
       ...this.whole.flatMap((data, index) => [
@@ -54,7 +55,7 @@ class Planted {
         ...digestNeedles(`canonical data ${index}`, canonicalText(data)),
       ]),
     ];
-    return findLeaks(needles, told);
+    return findLeaks(needles, outputs);
   }
 }
 
@@ -62,31 +63,31 @@ describeReal("Secrets that restart workloads", () => {
   test("no output contains a Secret's value, an unkeyed digest of it, or a digest key", {
     timeout: 120_000,
   }, async () => {
-    const place = await openWorkspace();
-    const { folder } = place;
-    await place.configure({ stack: { secrets: { window: "300ms" } } });
+    const workspace = await openWorkspace();
+    const { folder } = workspace;
+    await workspace.configure({ stack: { secrets: { window: "300ms" } } });
     const planted = new Planted();
-    const told: Record<string, string> = {};
-    await change(place, planted.secret("live", "first"));
+    const outputs: Record<string, string> = {};
+    await change(workspace, planted.secret("live", "first"));
     const frozen = { ...planted.secret("frozen", "immutable"), immutable: true };
-    await place.commit(manifestFiles(WEB, API, planted.secret("own", "in Git"), frozen));
+    await workspace.commit(manifestFiles(WEB, API, planted.secret("own", "in Git"), frozen));
     const agent = startLockstep(["run"], { folder, env: { LOCKSTEP_DEBUG: "1" } });
-    await until(place, ({ inSync }) => inSync === true);
+    await until(workspace, ({ inSync }) => inSync === true);
 
     // The Secret changes, drifts, is rejected, and is digested with a newer key.
     for (const what of ["second", "third"]) {
-      await change(place, planted.secret("live", what));
-      await untilRestarted(place, what === "second" ? 1 : 2);
+      await change(workspace, planted.secret("live", what));
+      await untilRestarted(workspace, what === "second" ? 1 : 2);
     }
-    await drift(place, {
+    await drift(workspace, {
       password: base64(planted.text("drifted")),
       more: base64(planted.text("added")),
     });
-    await until(place, (status) => JSON.stringify(status).includes('"reverted"'));
+    await until(workspace, (status) => JSON.stringify(status).includes('"reverted"'));
     const ring: Target = {
       apiVersion: "v1",
       kind: "Secret",
-      namespace: place.agentNamespace,
+      namespace: workspace.agentNamespace,
       name: KEYS,
     };
     const k2 = randomBytes(32).toString("base64");
@@ -97,31 +98,33 @@ describeReal("Secrets that restart workloads", () => {
       { ...secret("misspelt", {}), stringdata: { token: planted.text("in no field") } },
       { ...planted.secret("frozen", "of an immutable one"), immutable: true },
     ];
-    await place.commit(manifestFiles(...refused));
-    await until(place, ({ refusals }) => Array.isArray(refusals) && refusals.length >= 4);
-    await change(place, planted.secret("live", "under a newer key"));
-    await untilRestarted(place, 3);
-    told["page"] = await fetchText(`${place.page}/`);
-    told["status.json"] = await fetchText(`${place.page}/status.json`);
-    told["metrics"] = await fetchText(`${place.probes}/metrics`);
+    await workspace.commit(manifestFiles(...refused));
+    await until(workspace, ({ refusals }) => Array.isArray(refusals) && refusals.length >= 4);
+    await change(workspace, planted.secret("live", "under a newer key"));
+    await untilRestarted(workspace, 3);
+    outputs["page"] = await fetchText(`${workspace.page}/`);
+    outputs["status.json"] = await fetchText(`${workspace.page}/status.json`);
+    outputs["metrics"] = await fetchText(`${workspace.probes}/metrics`);
     agent.signal("SIGTERM");
     await agent.ended;
-    told["log"] = agent.said();
+    outputs["log"] = agent.said();
 
     // The same through the commands, while no agent reverts the drift.
-    await drift(place, {
+    await drift(workspace, {
       password: base64(planted.text("left")),
       other: base64(planted.text("left, too")),
     });
-    await change(place, planted.secret("live", "while none ran"));
-    await place.commit(manifestFiles(planted.secret("own", "next in Git"), reader("web", "live")));
-    Object.assign(told, await ask(place), await readCluster(place));
+    await change(workspace, planted.secret("live", "while none ran"));
+    await workspace.commit(
+      manifestFiles(planted.secret("own", "next in Git"), reader("web", "live")),
+    );
+    Object.assign(outputs, await runCommands(workspace), await readCluster(workspace));
 
-    expect(Object.keys(told)).toHaveLength(4 + COMMANDS.length + 1 + 5);
-    expect(told["Events"]).toContain("Restart");
-    expect(told["ReplicaSets"]).toContain("lockstep.dev/content-");
-    expect(told["drift --output text"]).toContain("data.password");
-    expect(told["ledger"]).toContain("/data/password");
+    expect(Object.keys(outputs)).toHaveLength(4 + COMMANDS.length + 1 + 5);
+    expect(outputs["Events"]).toContain("Restart");
+    expect(outputs["ReplicaSets"]).toContain("lockstep.dev/content-");
+    expect(outputs["drift --output text"]).toContain("data.password");
+    expect(outputs["reports"]).toContain("/data/password");
     const keys = objectAt(await admin().get(ring), "data") ?? {};
     expect(Object.keys(keys)).toEqual(["k1", "k2"]);
     const ofKeys = Object.entries(keys).flatMap(([name, value]) => {
@@ -133,7 +136,7 @@ describeReal("Secrets that restart workloads", () => {
         ...digestNeedles(name, hex),
       ];
     });
-    expect([...planted.leaksIn(told), ...findLeaks(ofKeys, told)]).toEqual([]);
+    expect([...planted.leaksIn(outputs), ...findLeaks(ofKeys, outputs)]).toEqual([]);
     // Checks that the search can find a leak at all.
     expect(planted.leaksIn({ all: JSON.stringify(planted.whole) })).not.toEqual([]);
   });
@@ -161,15 +164,15 @@ async function statusOf({ page }: Workspace): Promise<JsonObject> {
   return isJsonObject(stack) ? stack : {};
 }
 
-async function until(place: Workspace, check: (status: JsonObject) => boolean): Promise<void> {
+async function until(workspace: Workspace, check: (status: JsonObject) => boolean): Promise<void> {
   await eventually(`the status shows it: ${check.toString()}`, async () =>
-    check(await statusOf(place)),
+    check(await statusOf(workspace)),
   );
 }
 
-async function untilRestarted(place: Workspace, count: number): Promise<void> {
-  const id = `Secret/${place.namespace}/live`;
-  await until(place, (status) => {
+async function untilRestarted(workspace: Workspace, count: number): Promise<void> {
+  const id = `Secret/${workspace.namespace}/live`;
+  await until(workspace, (status) => {
     const restarts = listAt(status, "restarts").filter((each) => textAt(each, "source") === id);
     return restarts.length >= count;
   });
@@ -180,7 +183,7 @@ async function fetchText(url: string): Promise<string> {
 }
 
 /** `@` stands for the namespace. */
-const COMMANDS = [
+const ALL_COMMANDS = [
   "plan",
   "drift",
   "status",
@@ -192,17 +195,30 @@ const COMMANDS = [
   "blame Deployment.apps/@/web",
 ].flatMap((command) => [`${command} --output text`, `${command} --output json`]);
 
-const ASKED_AT_ONCE = 3;
+const COMMANDS = suiteSize({
+  sample: [
+    "plan --output json",
+    "drift --output text",
+    "status --output json",
+    "consumers Secret/@/live --output json",
+    "blame Secret/@/own --output text",
+  ],
+  soak: ALL_COMMANDS,
+});
 
-async function ask({ folder, namespace }: Workspace): Promise<Record<string, string>> {
-  const limit = pLimit(ASKED_AT_ONCE);
+const CONCURRENT_COMMANDS = 3;
+
+async function runCommands({ folder, namespace }: Workspace): Promise<Record<string, string>> {
+  const limit = pLimit(CONCURRENT_COMMANDS);
   async function run(command: string): Promise<readonly [string, string]> {
-    const typed = command.replace("@", namespace).split(" ");
-    const { stdout, stderr } = await lockstep(typed, { folder, env: { LOCKSTEP_DEBUG: "1" } });
+    const args = command.replace("@", namespace).split(" ");
+    const { stdout, stderr } = await lockstep(args, { folder, env: { LOCKSTEP_DEBUG: "1" } });
     return [command, `${stdout}\n${stderr}`];
   }
-  const asked = await Promise.all(COMMANDS.map(async (command) => limit(async () => run(command))));
-  return Object.fromEntries([...asked, await run("sync --one-pass")]);
+  const results = await Promise.all(
+    COMMANDS.map(async (command) => limit(async () => run(command))),
+  );
+  return Object.fromEntries([...results, await run("sync --one-pass")]);
 }
 
 async function list(apiVersion: string, kind: string, namespace: string): Promise<string> {
@@ -210,8 +226,8 @@ async function list(apiVersion: string, kind: string, namespace: string): Promis
 }
 
 /** What the agent wrote into the cluster and the repository; the Secrets themselves left out. */
-async function readCluster(place: Workspace): Promise<Record<string, string>> {
-  const { agentNamespace, namespace, repository } = place;
+async function readCluster(workspace: Workspace): Promise<Record<string, string>> {
+  const { agentNamespace, namespace, repository } = workspace;
   const events = await Promise.all(
     [namespace, agentNamespace, "default"].map(async (where) =>
       list("events.k8s.io/v1", "Event", where),
@@ -219,10 +235,10 @@ async function readCluster(place: Workspace): Promise<Record<string, string>> {
   );
   return {
     Events: events.join("\n"),
-    "parent and others": await list("v1", "ConfigMap", agentNamespace),
+    ConfigMaps: await list("v1", "ConfigMap", agentNamespace),
     Deployments: await list("apps/v1", "Deployment", namespace),
     ReplicaSets: await list("apps/v1", "ReplicaSet", namespace),
-    ledger: await git(repository, [
+    reports: await git(repository, [
       "log",
       "--patch",
       "--format=fuller",

@@ -7,6 +7,7 @@ import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { deployment, manifestFiles, targetIn } from "../../support/manifests/kube-manifests.ts";
 import { fromSecret, podWithEnv, secret } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { IS_SOAK } from "../../support/runner/soak.ts";
 
 const NEVER = { "test.lockstep.dev/ready": "never" };
 
@@ -23,19 +24,19 @@ function reader(name: string, annotations: JsonObject = {}): JsonObject {
 }
 
 describeReal("a change of the restart settings while restarts are due", () => {
-  let place: Workspace;
+  let workspace: Workspace;
   let agent: RunningLockstep;
   beforeEach(async () => {
-    place = await openWorkspace();
+    workspace = await openWorkspace();
   });
   afterEach(async () => {
     agent.signal("SIGTERM");
     await agent.ended;
-    await place.close();
+    await workspace.close();
   });
 
   async function configure(secrets: JsonObject): Promise<void> {
-    await place.configure({ stack: { secrets } });
+    await workspace.configure({ stack: { secrets } });
   }
 
   async function begin(
@@ -44,14 +45,14 @@ describeReal("a change of the restart settings while restarts are due", () => {
     ...manifests: readonly JsonObject[]
   ): Promise<void> {
     await configure(secrets);
-    await place.commit(manifestFiles(...manifests));
-    const metadata = { ...objectAt(source, "metadata"), namespace: place.namespace };
+    await workspace.commit(manifestFiles(...manifests));
+    const metadata = { ...objectAt(source, "metadata"), namespace: workspace.namespace };
     await admin().create({ ...source, metadata });
-    agent = startLockstep(["run"], { folder: place.folder });
+    agent = startLockstep(["run"], { folder: workspace.folder });
   }
 
   async function change(content: string): Promise<void> {
-    const target = targetIn(place.namespace, secret("db", {}));
+    const target = targetIn(workspace.namespace, secret("db", {}));
     const data = { a: Buffer.from(content).toString("base64") };
     await admin().patch(target, { merge: { data } }, { as: "person" });
   }
@@ -60,7 +61,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
     const parent = {
       apiVersion: "v1",
       kind: "ConfigMap",
-      namespace: place.agentNamespace,
+      namespace: workspace.agentNamespace,
       name: "lockstep-shop",
     };
     return textAt((await admin().find(parent)) ?? {}, "data", "status.json") ?? "";
@@ -77,9 +78,9 @@ describeReal("a change of the restart settings while restarts are due", () => {
   /**
    * Waits for the digest annotation on `web`: `k1-…`, or `none k1-…` if the Secret is not watched.
    */
-  async function untilKnown(form: RegExp): Promise<void> {
+  async function untilDigest(form: RegExp): Promise<void> {
     await eventually(`the workload says ${form}`, async () => {
-      const live = await admin().find(targetIn(place.namespace, deployment("web")));
+      const live = await admin().find(targetIn(workspace.namespace, deployment("web")));
       const annotations = objectAt(live ?? {}, "metadata", "annotations") ?? {};
       const [seen = ""] = Object.entries(annotations).flatMap(([key, value]) =>
         key.startsWith("lockstep.dev/seen-") && typeof value === "string" ? [value] : [],
@@ -89,18 +90,18 @@ describeReal("a change of the restart settings while restarts are due", () => {
   }
 
   /** The Deployment's revision number. */
-  async function templateOf(name: string): Promise<string | undefined> {
-    const live = await admin().find(targetIn(place.namespace, deployment(name)));
+  async function revisionOf(name: string): Promise<string | undefined> {
+    const live = await admin().find(targetIn(workspace.namespace, deployment(name)));
     return textAt(live ?? {}, "metadata", "annotations", "deployment.kubernetes.io/revision");
   }
 
-  async function untilTemplate(name: string, wanted: string): Promise<void> {
-    await eventually(`${name} is at ${wanted}`, async () => (await templateOf(name)) === wanted);
+  async function untilRevision(name: string, wanted: string): Promise<void> {
+    await eventually(`${name} is at ${wanted}`, async () => (await revisionOf(name)) === wanted);
   }
 
   /** Marks all pods as ready. */
   async function makeReady(): Promise<void> {
-    const { namespace } = place;
+    const { namespace } = workspace;
     const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
     for (const pod of pods) {
       const others = listAt(pod, "status", "conditions").filter(
@@ -121,11 +122,11 @@ describeReal("a change of the restart settings while restarts are due", () => {
     await untilInSync();
     await change("two");
     await untilDue();
-    expect(await templateOf("web")).toBe("1");
+    expect(await revisionOf("web")).toBe("1");
     await configure({ window: "0s" });
-    await untilTemplate("web", "2");
+    await untilRevision("web", "2");
     await untilInSync();
-    expect(await templateOf("web")).toBe("2");
+    expect(await revisionOf("web")).toBe("2");
   });
 
   test("watch: off cancels a pending restart, and changes made meanwhile cause no restart later", async () => {
@@ -134,28 +135,28 @@ describeReal("a change of the restart settings while restarts are due", () => {
     await change("two");
     await untilDue();
     await configure({ window: "0s", watch: "off" });
-    await untilKnown(/^none k1/);
+    await untilDigest(/^none k1/);
     await change("three");
     await configure({ window: "0s", watch: "all" });
-    await untilKnown(/^k1/);
-    expect(await templateOf("web")).toBe("1");
+    await untilDigest(/^k1/);
+    expect(await revisionOf("web")).toBe("1");
     await change("four");
-    await untilTemplate("web", "2");
+    await untilRevision("web", "2");
     // The Secret has no label, so `labelled` does not watch it.
     await configure({ window: "0s", watch: "labelled" });
-    await untilKnown(/^none k1/);
+    await untilDigest(/^none k1/);
     await change("five");
     await configure({ window: "0s", watch: "all" });
-    await untilKnown(/^k1/);
+    await untilDigest(/^k1/);
     await untilInSync();
-    expect(await templateOf("web")).toBe("2");
+    expect(await revisionOf("web")).toBe("2");
   });
 
-  test("raising rollAtOnce starts the restarts that were waiting", async () => {
+  test.runIf(IS_SOAK)("raising rollAtOnce starts the restarts that were waiting", async () => {
     const both = [reader("a", NEVER), reader("b", NEVER)];
     await begin({ window: "0s", rollAtOnce: 1 }, secret("db", { a: "one" }), ...both);
     await eventually("their pods run", async () => {
-      const { namespace } = place;
+      const { namespace } = workspace;
       const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
       return pods.length === 2 && pods.every((pod) => textAt(pod, "status", "phase") === "Running");
     });
@@ -165,9 +166,9 @@ describeReal("a change of the restart settings while restarts are due", () => {
     await eventually("one waits for the other", async () =>
       (await status()).includes("at most 1 restarting at a time"),
     );
-    expect(new Set([await templateOf("a"), await templateOf("b")])).toEqual(new Set(["1", "2"]));
+    expect(new Set([await revisionOf("a"), await revisionOf("b")])).toEqual(new Set(["1", "2"]));
     await configure({ window: "0s", rollAtOnce: 2 });
-    await untilTemplate("a", "2");
-    await untilTemplate("b", "2");
+    await untilRevision("a", "2");
+    await untilRevision("b", "2");
   });
 });

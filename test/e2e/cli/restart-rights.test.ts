@@ -29,42 +29,42 @@ const WEB = reader("web", "db");
 const SECRETS = { window: "300ms" } as const;
 
 describeReal("restarts with the rights of the shipped rbac.yaml", () => {
-  let place: Workspace;
+  let workspace: Workspace;
   let kubeconfig = "";
   beforeEach(async () => {
-    place = await openWorkspace();
-    kubeconfig = await grantShippedRights(place);
-    await place.configure({ cluster: { kubeconfig }, stack: { secrets: SECRETS } });
-    await place.commit(manifestFiles(SKY, WEB));
+    workspace = await openWorkspace();
+    kubeconfig = await grantShippedRights(workspace);
+    await workspace.configure({ cluster: { kubeconfig }, stack: { secrets: SECRETS } });
+    await workspace.commit(manifestFiles(SKY, WEB));
     const db = secret("db", { password: "one" });
-    const metadata = { ...objectAt(db, "metadata"), namespace: place.namespace };
+    const metadata = { ...objectAt(db, "metadata"), namespace: workspace.namespace };
     await admin().create({ ...db, metadata });
   });
-  afterEach(async () => place.close());
+  afterEach(async () => workspace.close());
 
-  async function run(...typed: readonly string[]): Promise<LockstepResult> {
-    return lockstep(typed, { folder: place.folder });
+  async function run(...args: readonly string[]): Promise<LockstepResult> {
+    return lockstep(args, { folder: workspace.folder });
   }
 
   async function refused(mark: number): Promise<readonly AuditEntry[]> {
-    const user = `system:serviceaccount:${place.agentNamespace}:lockstep`;
+    const user = `system:serviceaccount:${workspace.agentNamespace}:lockstep`;
     return (await auditSince(mark, { user })).filter(({ code }) => code === 403);
   }
 
   async function change(password: string): Promise<void> {
     const data = { password: Buffer.from(password).toString("base64") };
-    await admin().patch(secretIn(place), { merge: { data } }, { as: "person" });
+    await admin().patch(secretIn(workspace), { merge: { data } }, { as: "person" });
   }
 
   /** The Deployment's revision number. */
-  async function templateOf(workload: JsonObject): Promise<string | undefined> {
-    const live = await admin().get(targetIn(place.namespace, workload));
+  async function revisionOf(workload: JsonObject): Promise<string | undefined> {
+    const live = await admin().get(targetIn(workspace.namespace, workload));
     return textAt(live, "metadata", "annotations", "deployment.kubernetes.io/revision");
   }
 
   test("they suffice to restart a Secret's consumer, also in `sync`, and no request is denied", async () => {
     expect(await run("sync")).toMatchObject({ code: 0 });
-    expect(await templateOf(WEB)).toBe("1");
+    expect(await revisionOf(WEB)).toBe("1");
     // A stack's first pass lists every served kind for members, including those that it may not
     // list.
     const mark = await auditMark();
@@ -75,10 +75,10 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
       /would restart Deployment\/\S+\/web .*\n {6}RestartDue.*: its pods restart now: Secret\/\S+\/db changed/,
     );
     expect(await run("sync")).toMatchObject({ code: 0 });
-    expect(await templateOf(WEB)).toBe("2");
+    expect(await revisionOf(WEB)).toBe("2");
     await change("three");
     await run("sync", "--one-pass");
-    expect(await templateOf(WEB)).toBe("3");
+    expect(await revisionOf(WEB)).toBe("3");
     const status = await run("status");
     expect(status.stdout).toMatch(
       /restart: restarted 1 consumer because Secret\/\S+\/db changed \d+s ago: Deployment\/\S+\/web/,
@@ -87,14 +87,14 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
   });
 
   test("without access to Secrets, the agent warns, keeps syncing, and does not retry on every pass", async () => {
-    await admin().delete(roleIn(place, "sources"));
-    await takeSecretsFrom(roleIn(place, "own"));
-    const agent = startLockstep(["run"], place);
-    await eventually("it is in sync", async () => {
-      const { stdout } = await run("status");
-      return stdout.includes("in sync at") ? true : undefined;
-    });
-    const lints = (await stacksOf()).flatMap((stack) => listAt(stack, "lints"));
+    await admin().delete(roleIn(workspace, "sources"));
+    await takeSecretsFrom(roleIn(workspace, "own"));
+    const agent = startLockstep(["run"], workspace);
+    const state = targetIn(workspace.agentNamespace, settings("lockstep-shop", {}));
+    await eventually("the stored status is in sync", async () =>
+      textAt(await admin().get(state), "data", "status.json")?.includes('"inSync":true'),
+    );
+    const lints = lintsIn(await run("status", "--output", "json"));
     expect(lints.map((each) => textAt(each, "what") ?? "")).toEqual([
       expect.stringMatching(
         /^changes to Secrets and ConfigMaps do not restart pods: .*cannot list resource "secrets".*; grant the agent read access, or set secrets\.watch: off$/,
@@ -108,52 +108,51 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
       // A different field each time, so that this is not a fight.
       const cloud = `cloud-${round}`;
       await admin().patch(
-        targetIn(place.namespace, SKY),
+        targetIn(workspace.namespace, SKY),
         { merge: { data: { [cloud]: "white" } } },
         { as: "kubectl-edit" },
       );
       await eventually("it is reverted", async () => {
-        const live = await admin().get(targetIn(place.namespace, SKY));
+        const live = await admin().get(targetIn(workspace.namespace, SKY));
         return textAt(live, "data", cloud) === undefined ? true : undefined;
       });
     }
     await change("two");
     const after = await refused(mark);
     // The two lists are retried with backoff, independently of the passes.
-    const asked = after.map(({ resource, verb }) => `${verb} ${resource}`);
-    expect(asked.filter((each) => each !== "list secrets")).toEqual([]);
+    const requests = after.map(({ resource, verb }) => `${verb} ${resource}`);
+    expect(requests.filter((each) => each !== "list secrets")).toEqual([]);
     expect(after.length).toBeLessThan(12);
-    expect(await templateOf(WEB)).toBe("1");
-    const said = agent.said().split("do not restart pods").length - 1;
-    expect(said).toBeLessThanOrEqual(2);
+    expect(await revisionOf(WEB)).toBe("1");
+    const warningCount = agent.said().split("do not restart pods").length - 1;
+    expect(warningCount).toBeLessThanOrEqual(2);
     agent.signal("SIGTERM");
     await agent.ended;
   });
 
   test("with access to the digest keys only, ConfigMaps restart their consumers, and Secrets get a warning", async () => {
-    await admin().delete(roleIn(place, "sources"));
+    await admin().delete(roleIn(workspace, "sources"));
     const map = deployment("map", { pod: podWithEnv({ configMapRef: { name: "map" } }) });
-    await place.commit(manifestFiles(WEB, map, watchedMap("one")));
+    await workspace.commit(manifestFiles(WEB, map, watchedMap("one")));
     expect((await run("sync")).code).toBe(0);
-    await place.commit(manifestFiles(WEB, map, watchedMap("two")));
+    await workspace.commit(manifestFiles(WEB, map, watchedMap("two")));
     await change("two");
-    const { stdout } = await run("sync");
-    expect(stdout).toContain("in sync at");
-    expect([await templateOf(map), await templateOf(WEB)]).toEqual(["2", "1"]);
-    const [lint, ...more] = (await stacksOf()).flatMap((stack) => listAt(stack, "lints"));
+    const synced = await run("sync", "--output", "json");
+    expect(synced.code).toBe(0);
+    expect([await revisionOf(map), await revisionOf(WEB)]).toEqual(["2", "1"]);
+    const [lint, ...more] = lintsIn(synced);
     expect([textAt(lint, "what"), more]).toEqual([
       expect.stringMatching(/^changes to Secrets in namespace \S+ do not restart pods: /),
       [],
     ]);
-    const answer = await run("consumers", idIn(place.namespace, secret("db", {})));
-    expect(answer.stdout).toContain("which the agent has no permission to read");
+    const consumers = await run("consumers", idIn(workspace.namespace, secret("db", {})));
+    expect(consumers.stdout).toContain("which the agent has no permission to read");
   });
-
-  async function stacksOf(): Promise<readonly Json[]> {
-    const { stdout } = await run("status", "--output", "json");
-    return listAt(checkSchema("status-document", stdout), "stacks");
-  }
 });
+
+function lintsIn({ stdout }: LockstepResult): readonly Json[] {
+  return listAt(checkSchema("status-document", stdout), "stacks", 0, "lints");
+}
 
 function watchedMap(value: string): JsonObject {
   const map = settings("map", { value });
@@ -165,13 +164,13 @@ function secretIn({ namespace }: Workspace): Target {
 }
 
 /** A Role from the shipped file, under the name that the tests give it. */
-function roleIn(place: Workspace, name: "own" | "sources"): Target {
-  const namespace = name === "own" ? place.agentNamespace : place.namespace;
+function roleIn(workspace: Workspace, name: "own" | "sources"): Target {
+  const namespace = name === "own" ? workspace.agentNamespace : workspace.namespace;
   return {
     apiVersion: "rbac.authorization.k8s.io/v1",
     kind: "Role",
     namespace,
-    name: `lockstep-${name}-${place.namespace}`,
+    name: `lockstep-${name}-${workspace.namespace}`,
   };
 }
 

@@ -52,17 +52,17 @@ async function grant(
 
 /** The agent has rights in its own namespace, and no others yet. */
 async function open() {
-  const place = await openWorkspace();
-  onTestFinished(async () => place.close());
+  const workspace = await openWorkspace();
+  onTestFinished(async () => workspace.close());
   const { name: agent, kubeconfig } = await takeUser({ isAdmin: false });
-  await makeNamespace(place.agentNamespace);
-  await grant(agent, place.agentNamespace, EVERYTHING);
-  await place.configure({ cluster: { kubeconfig } });
-  return { location: place, agent, cluster: { kubeconfig } };
+  await makeNamespace(workspace.agentNamespace);
+  await grant(agent, workspace.agentNamespace, EVERYTHING);
+  await workspace.configure({ cluster: { kubeconfig } });
+  return { workspace, agent, cluster: { kubeconfig } };
 }
 
-async function sync(place: Workspace) {
-  const result = await lockstep(["sync", "--output", "json"], place);
+async function sync(workspace: Workspace) {
+  const result = await lockstep(["sync", "--output", "json"], workspace);
   const stacks: StackStatus[] = JSON.parse(result.stdout).stacks;
   return {
     ...result,
@@ -77,19 +77,19 @@ function without(...objects: JsonObject[]): Record<string, null> {
 
 describeReal("limited rights", () => {
   test("rights in one namespace are enough to apply, revert, and prune after the state was lost", async () => {
-    const { location: place, cluster } = await open();
-    const namespace = place.agentNamespace;
-    await place.configure({ cluster, stack: { namespace } });
-    await place.commit(manifestFiles(SKY, DB, WEB));
-    const first = await sync(place);
+    const { workspace, cluster } = await open();
+    const namespace = workspace.agentNamespace;
+    await workspace.configure({ cluster, stack: { namespace } });
+    await workspace.commit(manifestFiles(SKY, DB, WEB));
+    const first = await sync(workspace);
     expect([first.code, first.errors]).toEqual([0, ""]);
     expect(first.stacks[0].lints.map(({ what }) => what)).toEqual([
       expect.stringContaining("in other namespaces are not seen"),
     ]);
 
     await admin().delete(targetIn(namespace, settings("lockstep-shop", {})));
-    await place.commit(without(DB, WEB));
-    startLockstep(["run"], place);
+    await workspace.commit(without(DB, WEB));
+    startLockstep(["run"], workspace);
     await eventually(
       "pruned",
       async () => (await admin().find(targetIn(namespace, DB))) === undefined,
@@ -101,8 +101,8 @@ describeReal("limited rights", () => {
   });
 
   test("a missing right names its rule, and Secrets need rights only where Git has them", async () => {
-    const { location: place, agent } = await open();
-    const { namespace } = place;
+    const { workspace, agent } = await open();
+    const { namespace } = workspace;
     const other = await freshNamespace();
     await grant(
       agent,
@@ -111,10 +111,10 @@ describeReal("limited rights", () => {
       { ...EVERYTHING, resources: ["namespaces"], resourceNames: [other] },
     );
     const far = settings("far", {}, { namespace: other });
-    await place.commit(
+    await workspace.commit(
       manifestFiles(DB, far, { apiVersion: "v1", kind: "Namespace", metadata: { name: other } }),
     );
-    const denied = await lockstep(["sync"], place);
+    const denied = await lockstep(["sync"], workspace);
     expect(denied.code).toBe(1);
     expect(denied.stdout + denied.stderr).toContain(
       `{apiGroups: [""], resources: [secrets], verbs: [get, list, watch]} to a Role in namespace ${namespace}`,
@@ -122,13 +122,13 @@ describeReal("limited rights", () => {
     expect(denied.stdout).not.toContain("rolling out");
 
     await grant(agent, namespace, { ...EVERYTHING, resources: ["secrets"] });
-    expect(await sync(place)).toMatchObject({ code: 0, errors: "" });
+    expect(await sync(workspace)).toMatchObject({ code: 0, errors: "" });
     expect(await admin().find(targetIn(namespace, DB))).toBeDefined();
   });
 
   test("two tenants can neither write nor read each other's objects", async () => {
-    const { location: place, agent, cluster } = await open();
-    const [shop, bank] = [place.namespace, await freshNamespace()];
+    const { workspace, agent, cluster } = await open();
+    const [shop, bank] = [workspace.namespace, await freshNamespace()];
     for (const namespace of [shop, bank]) {
       await grant(`system:serviceaccount:${namespace}:deployer`, namespace, EVERYTHING);
       await grant(agent, namespace, {
@@ -138,7 +138,7 @@ describeReal("limited rights", () => {
         verbs: ["impersonate"],
       });
     }
-    const bankRepository = await makeRepository(join(place.folder, "bank.git"));
+    const bankRepository = await makeRepository(join(workspace.folder, "bank.git"));
     const stack = {
       serviceAccount: "deployer",
       substitute: { from: [{ kind: "Secret", name: "vars" }] },
@@ -155,21 +155,21 @@ describeReal("limited rights", () => {
       serviceAccount: `${bank}/deployer`,
       source: { url: "bank.git" },
     };
-    await place.configure({ cluster, stack, more: [bankStack] });
+    await workspace.configure({ cluster, stack, more: [bankStack] });
     const vault = settings("vault", { pin: "bank-only" });
     const word = settings("word", { word: `\${WORD}` });
-    await place.commit(manifestFiles(word, DB, WEB));
+    await workspace.commit(manifestFiles(word, DB, WEB));
     await commitFiles(bankRepository, { files: manifestFiles(vault, deployment("teller")) });
-    expect(await sync(place)).toMatchObject({ code: 0, errors: "" });
+    expect(await sync(workspace)).toMatchObject({ code: 0, errors: "" });
     expect(textAt(await admin().get(targetIn(shop, word)), "data", "word")).toBe("shop-only");
 
     const gated = [
       `Deployment.apps/${bank}/teller`,
-      `ConfigMap/${place.agentNamespace}/lockstep-shop`,
+      `ConfigMap/${workspace.agentNamespace}/lockstep-shop`,
     ].map((target, index) =>
       settings(`gated-${index}`, {}, { annotations: { "lockstep.dev/after": target } }),
     );
-    await place.commit(
+    await workspace.commit(
       manifestFiles(
         settings(
           "vault",
@@ -182,11 +182,11 @@ describeReal("limited rights", () => {
     await commitFiles(bankRepository, {
       files: manifestFiles(settings("planted", {}, { namespace: shop })),
     });
-    const crossed = await sync(place);
+    const crossed = await sync(workspace);
     expect(crossed.errors).toContain(`${shop}:deployer" cannot list resource "configmaps"`);
     expect(crossed.errors).toContain(`${bank}:deployer" cannot list resource "configmaps"`);
-    await place.commit(without(vault));
-    const waiting = await sync(place);
+    await workspace.commit(without(vault));
+    const waiting = await sync(workspace);
     expect(waiting.errors).toContain(
       `resources: [deployments], verbs: [get, list, watch]} to a Role in namespace ${bank}`,
     );
@@ -196,54 +196,54 @@ describeReal("limited rights", () => {
       expect(await admin().find(targetIn(shop, object))).toBeUndefined();
     }
     expect(
-      JSON.stringify([crossed, waiting, await git(place.repository, ["log", "--all", "-p"])]),
+      JSON.stringify([crossed, waiting, await git(workspace.repository, ["log", "--all", "-p"])]),
     ).not.toContain("bank-only");
 
     // Here the agent is an administrator, and could read the variables itself.
-    await place.configure({
+    await workspace.configure({
       stack: {
         ...stack,
         substitute: { from: [{ kind: "ConfigMap", name: "vault", namespace: bank }] },
       },
     });
-    expect((await sync(place)).stacks[0].problems[0].what).toContain(
+    expect((await sync(workspace)).stacks[0].problems[0].what).toContain(
       `${shop}:deployer" cannot get resource "configmaps"`,
     );
 
-    await place.commit(without(...gated));
-    await place.configure({ cluster, stack: { ...stack, mode: "off" } });
-    expect(await lockstep(["release", "shop"], place)).toMatchObject({ code: 0 });
+    await workspace.commit(without(...gated));
+    await workspace.configure({ cluster, stack: { ...stack, mode: "off" } });
+    expect(await lockstep(["release", "shop"], workspace)).toMatchObject({ code: 0 });
     expect(
-      await admin().find(targetIn(place.agentNamespace, settings("lockstep-shop", {}))),
+      await admin().find(targetIn(workspace.agentNamespace, settings("lockstep-shop", {}))),
     ).toBeUndefined();
   });
 
   test("allow limits a stack whose agent is an administrator", async () => {
-    const { location: place } = await open();
-    await place.configure({
-      stack: { allow: { namespaces: [place.namespace], kinds: ["ConfigMap"] } },
+    const { workspace } = await open();
+    await workspace.configure({
+      stack: { allow: { namespaces: [workspace.namespace], kinds: ["ConfigMap"] } },
     });
-    const outside = settings("outside", {}, { namespace: place.agentNamespace });
-    await place.commit(manifestFiles(SKY, DB, outside));
+    const outside = settings("outside", {}, { namespace: workspace.agentNamespace });
+    await workspace.commit(manifestFiles(SKY, DB, outside));
     for (const command of ["validate", "sync"]) {
-      const { code, stdout, stderr } = await lockstep([command], place);
+      const { code, stdout, stderr } = await lockstep([command], workspace);
       expect(code).toBe(2);
       expect(stdout + stderr).toMatch(
         /allow\.namespaces[^]*allow\.kinds|allow\.kinds[^]*allow\.namespaces/,
       );
     }
-    expect(await admin().find(targetIn(place.namespace, SKY))).toBeUndefined();
+    expect(await admin().find(targetIn(workspace.namespace, SKY))).toBeUndefined();
 
     const gated = settings(
       "gated",
       {},
       { annotations: { "lockstep.dev/after": "Service/default/kubernetes" } },
     );
-    await place.commit({ ...without(DB, outside), ...manifestFiles(gated) });
-    expect((await sync(place)).errors).toContain(
+    await workspace.commit({ ...without(DB, outside), ...manifestFiles(gated) });
+    expect((await sync(workspace)).errors).toContain(
       "namespace default is not in the stack's allow.namespaces",
     );
-    expect(await admin().find(targetIn(place.namespace, SKY))).toBeDefined();
-    expect(await admin().find(targetIn(place.namespace, gated))).toBeUndefined();
+    expect(await admin().find(targetIn(workspace.namespace, SKY))).toBeDefined();
+    expect(await admin().find(targetIn(workspace.namespace, gated))).toBeUndefined();
   });
 });

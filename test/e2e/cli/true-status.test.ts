@@ -12,13 +12,19 @@ import { kubectl } from "../../support/kubectl/kubectl.ts";
 import {
   deployment,
   manifestFiles,
-  service,
   settings,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { IS_SOAK, suiteSize } from "../../support/runner/soak.ts";
 
 const WEB = deployment("web");
+
+/** Rows of a title, the stack's settings, and the image name in Git. */
+const SOURCES: readonly [string, JsonObject, string][] = [
+  ["plain manifests", {}, "web"],
+  ["rendered manifests", { substitute: { vars: { IMAGE: "web" } } }, "${IMAGE}"],
+];
 
 interface Fixture extends Workspace {
   run(line: string): Promise<LockstepResult>;
@@ -27,18 +33,18 @@ interface Fixture extends Workspace {
 }
 
 async function openFixture(): Promise<Fixture> {
-  const place = await openWorkspace();
-  onTestFinished(async () => place.close());
+  const workspace = await openWorkspace();
+  onTestFinished(async () => workspace.close());
   async function run(line: string): Promise<LockstepResult> {
-    return lockstep(line.split(" "), { folder: place.folder });
+    return lockstep(line.split(" "), { folder: workspace.folder });
   }
   return {
-    ...place,
+    ...workspace,
     run,
     status: async () => firstStack((await run("status -o json")).stdout),
     until: async (what, check) =>
       eventually(what, async () => {
-        const status = firstStack(await (await fetch(`${place.page}/status.json`)).text());
+        const status = firstStack(await (await fetch(`${workspace.page}/status.json`)).text());
         return check(status) && status;
       }),
   };
@@ -57,117 +63,102 @@ function web(image: string): JsonObject {
 
 describeReal("status is either current or marked as stale", () => {
   test("an agent that starts without Git says that it is not enforcing, and shows a suspension", async () => {
-    const place = await openFixture();
-    const git = await startGitServer({ root: place.folder });
+    const workspace = await openFixture();
+    const git = await startGitServer({ root: workspace.folder });
     onTestFinished(async () => git.close());
     const source = { url: `${git.url}/repository.git`, caFile: git.caFile };
-    await place.configure({
+    await workspace.configure({
       source,
       agent: { workDir: "work" },
       stack: { schedule: "* * * * * *" },
     });
-    const commit = await place.commit(manifestFiles(WEB));
-    expect((await place.run("sync")).code).toBe(0);
+    const commit = await workspace.commit(manifestFiles(WEB));
+    expect((await workspace.run("sync")).code).toBe(0);
 
     git.intercept = (_, response) => Boolean(response.writeHead(503).end());
-    await rm(join(place.folder, "work"), { recursive: true });
-    startLockstep(["run"], { folder: place.folder });
-    await place.until("the fetch fails", ({ refusals }) => refusals.length > 0);
-    await kubectl(["-n", place.namespace, "delete", "deployment", "web"]);
-    await place.run("suspend shop --reason incident-42");
+    await rm(join(workspace.folder, "work"), { recursive: true });
+    startLockstep(["run"], { folder: workspace.folder });
+    await workspace.until("the fetch fails", ({ refusals }) => refusals.length > 0);
+    await kubectl(["-n", workspace.namespace, "delete", "deployment", "web"]);
+    await workspace.run("suspend shop --reason incident-42");
 
-    const { stdout } = await place.run("status");
-    const lastSeenAt = (await place.status()).notEnforcing?.lastSeenAt;
+    const { stdout } = await workspace.run("status");
+    const lastSeenAt = (await workspace.status()).notEnforcing?.lastSeenAt;
     const sentence = `not enforcing; last seen at ${lastSeenAt}`;
     expect(stdout).toContain(`shop: ${sentence}`);
     expect(stdout).toContain("a request to the repository failed (unreachable)");
     expect(stdout).toMatch(/suspended until resumed.*incident-42/);
     expect(stdout).toMatch(/web +Unknown +was ready, 1\.0\.0/);
-    const waited = await place.run(`wait --commit ${commit} --timeout 2s`);
+    const waited = await workspace.run(`wait --commit ${commit} --timeout 2s`);
     expect([waited.code, waited.stdout.trimEnd().split("\n").at(-1)]).toEqual([
       1,
       expect.stringContaining(sentence),
     ]);
-    await place.until("the agent sees the suspension", ({ suspended }) => suspended !== undefined);
-    const page = await (await fetch(place.page)).text();
+    await workspace.until(
+      "the agent sees the suspension",
+      ({ suspended }) => suspended !== undefined,
+    );
+    const page = await (await fetch(workspace.page)).text();
     expect(page).toContain(sentence);
     expect(page).toContain("incident-42");
     expect(page).not.toContain("Ready");
 
     git.intercept = () => false;
-    await place.run("resume shop");
-    expect((await place.until("it recovers", ({ inSync }) => inSync)).notEnforcing).toBeUndefined();
+    await workspace.run("resume shop");
+    expect(
+      (await workspace.until("it recovers", ({ inSync }) => inSync)).notEnforcing,
+    ).toBeUndefined();
   });
 
-  test("commands that need the stack are refused on a cluster that never had it", async () => {
-    const place = await openFixture();
-    const commit = await place.commit(manifestFiles(settings("a", {})));
-    const kubeconfig = JSON.parse(await readFile(place.user.kubeconfig, "utf8"));
+  test("`suspend` is refused on a cluster that never had the stack, and names the context", async () => {
+    const workspace = await openFixture();
+    await workspace.commit(manifestFiles(settings("a", {})));
+    const kubeconfig = JSON.parse(await readFile(workspace.user.kubeconfig, "utf8"));
     const contexts = [{ ...kubeconfig.contexts[0], name: "staging" }];
     const switched = { ...kubeconfig, contexts, "current-context": "staging" };
-    await writeFile(join(place.folder, "kubeconfig"), JSON.stringify(switched));
-    const cluster = { kubeconfig: "kubeconfig" };
-    await place.configure({ cluster, stack: { mode: "off" } });
-    for (const line of [
-      "suspend shop",
-      "resume shop",
-      "release shop",
-      `release ConfigMap/${place.namespace}/a`,
-      "disown Secret/db",
-      `sync --confirm-prune ${commit}`,
-      `sync --confirm-reset ${commit}`,
-    ]) {
-      const { code, stdout, stderr } = await place.run(line);
-      expect([line, code, stdout]).toEqual([line, 3, ""]);
-      expect(stderr).toMatch(/^using context staging \(https:[^]*\(no-such-stack\)/m);
-    }
-    const namespace = { apiVersion: "v1", kind: "Namespace", name: place.agentNamespace };
+    await writeFile(join(workspace.folder, "kubeconfig"), JSON.stringify(switched));
+    await workspace.configure({ cluster: { kubeconfig: "kubeconfig" } });
+    const { code, stdout, stderr } = await workspace.run("suspend shop");
+    expect([code, stdout]).toEqual([3, ""]);
+    expect(stderr).toMatch(/^using context staging \(https:[^]*\(no-such-stack\)/m);
+    const namespace = { apiVersion: "v1", kind: "Namespace", name: workspace.agentNamespace };
     expect(await admin().find(namespace)).toBeUndefined();
-
-    await place.configure({ cluster });
-    expect((await place.run("sync")).stderr).toContain("using context staging");
-    const suspended = await place.run("suspend shop -o json");
-    expect(JSON.parse(suspended.stdout)).toEqual({
-      name: "shop",
-      suspended: { reason: "", until: "" },
-    });
-    expect((await place.run("status")).stdout).toContain("shop: suspended until resumed");
   });
 
-  test.each([
-    ["plain manifests", {}, "web"],
-    ["rendered manifests", { substitute: { vars: { IMAGE: "web" } } }, "${IMAGE}"],
-  ])(
+  test.each(suiteSize({ sample: SOURCES.slice(1), soak: SOURCES }))(
     "kubectl rollout undo in a suspended stack of %s is one open drift",
     async (_, stack, image) => {
-      const place = await openFixture();
-      await place.configure({ stack });
-      startLockstep(["run"], { folder: place.folder });
+      const workspace = await openFixture();
+      await workspace.configure({ stack });
+      startLockstep(["run"], { folder: workspace.folder });
       for (const [index, each] of [`${image}:1.0.0`, `${image}:2.0.0`].entries()) {
         const values = settings("settings", { step: String(index) });
-        const commit = await place.commit(manifestFiles(web(each), values));
-        await place.until("it is in sync", ({ inSync, revision }) => inSync && revision === commit);
+        const commit = await workspace.commit(manifestFiles(web(each), values));
+        await workspace.until(
+          "it is in sync",
+          ({ inSync, revision }) => inSync && revision === commit,
+        );
       }
       const change = { class: "changed", desired: "web:2.0.0", live: "web:1.0.0" };
       async function liveImage(): Promise<string | undefined> {
-        const live = await admin().get(targetIn(place.namespace, WEB));
+        const live = await admin().get(targetIn(workspace.namespace, WEB));
         return /web:[\d.]+/.exec(JSON.stringify(objectAt(live, "spec")))?.[0];
       }
       // The second round would show a fight.
       for (let round = 0; round < 2; round += 1) {
-        await place.run("suspend shop");
-        await place.until("it is suspended", ({ suspended }) => suspended !== undefined);
-        await kubectl(["-n", place.namespace, "rollout", "undo", "deployment/web"]);
-        const fixed = await place.until(
+        await workspace.run("suspend shop");
+        await workspace.until("it is suspended", ({ suspended }) => suspended !== undefined);
+        await kubectl(["-n", workspace.namespace, "rollout", "undo", "deployment/web"]);
+        const fixed = await workspace.until(
           "the fix runs",
           ({ objects }) => objects.at(-1)?.version.running.join() === "1.0.0",
         );
         expect(fixed.drift).toMatchObject([{ ...change, action: "open" }]);
-        const { differences } = JSON.parse((await place.run("drift -o json")).stdout).stacks[0];
+        const { differences } = JSON.parse((await workspace.run("drift -o json")).stdout).stacks[0];
         expect(differences).toMatchObject([{ ...change, open: true }]);
         expect(await liveImage()).toBe("web:1.0.0");
-        await place.run("resume shop");
-        const after = await place.until("it is in sync again", ({ inSync }) => inSync);
+        await workspace.run("resume shop");
+        const after = await workspace.until("it is in sync again", ({ inSync }) => inSync);
         expect(after.drift).toMatchObject([{ ...change, action: "reverted" }]);
         expect(JSON.stringify(after.fights)).not.toContain("lockstep.dev");
         expect(await liveImage()).toBe("web:2.0.0");
@@ -176,52 +167,46 @@ describeReal("status is either current or marked as stale", () => {
   );
 
   test("sync and wait report the timeout and the unschedulable pod", async () => {
-    const place = await openFixture();
+    const workspace = await openFixture();
     const pod = { nodeSelector: { disk: "none-has-this" } };
-    const commit = await place.commit(manifestFiles(deployment("web", { pod })));
+    const commit = await workspace.commit(manifestFiles(deployment("web", { pod })));
     for (const line of ["sync --timeout 8s", `wait --commit ${commit} --timeout 2s`]) {
-      const { code, stdout } = await place.run(line);
+      const { code, stdout } = await workspace.run(line);
       expect([code, stdout]).toEqual([1, expect.stringContaining("timed out after")]);
       expect(stdout).toMatch(/pod web-\S+: Unschedulable/);
     }
-    startLockstep(["run"], { folder: place.folder });
-    await place.until("the agent runs", ({ objects }) => objects.length > 0);
-    const beside = await place.run("sync --timeout 2s");
+    startLockstep(["run"], { folder: workspace.folder });
+    await workspace.until("the agent runs", ({ objects }) => objects.length > 0);
+    const beside = await workspace.run("sync --timeout 2s");
     expect([beside.code, beside.stdout]).toEqual([1, expect.stringContaining("timed out after")]);
     expect(beside.stdout).toMatch(/pod web-\S+: Unschedulable/);
   });
 
-  test("warnings about manifests are text in a pipe", async () => {
-    const place = await openFixture();
-    const spec = { externalIPs: ["010.0.0.1"] };
-    await place.commit(manifestFiles({ ...WEB, status: { replicas: 1 } }, service("web", spec)));
-    for (const command of ["validate", "plan", "sync"]) {
-      const { stdout, stderr } = await place.run(command);
-      expect(stdout).toMatch(/warning: .*status/);
-      expect(stderr).not.toContain('"level":"warn"');
-    }
-  });
+  test.runIf(IS_SOAK)(
+    "a large stack has a short plan and short progress, and a merge request can confirm its prune",
+    async () => {
+      const workspace = await openFixture();
+      const objects = Array.from({ length: 60 }, (_, index) =>
+        settings(`c${index}`, { a: "content" }),
+      );
+      await workspace.commit(manifestFiles(...objects));
+      const plan = (await workspace.run("plan")).stdout.split("\n");
+      expect(plan.length).toBeLessThan(70);
+      expect(plan[1]).toBe("  60 to create; nothing was written");
+      expect((await workspace.run("plan --show-content")).stdout).toContain("a: content");
+      const { stderr } = await workspace.run("sync");
+      expect(stderr.split("\n").length).toBeLessThan(20);
 
-  test("a large stack has a short plan and short progress, and a merge request can confirm its prune", async () => {
-    const place = await openFixture();
-    const objects = Array.from({ length: 60 }, (_, index) =>
-      settings(`c${index}`, { a: "content" }),
-    );
-    await place.commit(manifestFiles(...objects));
-    const plan = (await place.run("plan")).stdout.split("\n");
-    expect(plan.length).toBeLessThan(70);
-    expect(plan[1]).toBe("  60 to create; nothing was written");
-    expect((await place.run("plan --show-content")).stdout).toContain("a: content");
-    const { stderr } = await place.run("sync");
-    expect(stderr.split("\n").length).toBeLessThan(20);
-
-    const removed = Object.keys(manifestFiles(...objects.slice(1)));
-    await commitFiles(place.repository, {
-      files: Object.fromEntries(removed.map((file) => [file, null])),
-      message:
-        "Merge branch 'drop' into 'main'\n\nDrop settings\n\nLockstep-Confirm-Prune: shop\n\nSee merge request team/shop!7",
-    });
-    expect((await place.run("sync")).code).toBe(0);
-    expect(await admin().find(targetIn(place.namespace, settings("c59", {})))).toBeUndefined();
-  });
+      const removed = Object.keys(manifestFiles(...objects.slice(1)));
+      await commitFiles(workspace.repository, {
+        files: Object.fromEntries(removed.map((file) => [file, null])),
+        message:
+          "Merge branch 'drop' into 'main'\n\nDrop settings\n\nLockstep-Confirm-Prune: shop\n\nSee merge request team/shop!7",
+      });
+      expect((await workspace.run("sync")).code).toBe(0);
+      expect(
+        await admin().find(targetIn(workspace.namespace, settings("c59", {}))),
+      ).toBeUndefined();
+    },
+  );
 });

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
 import { openEmbeddedWorkspace } from "../../support/cli/embedded-workspace.ts";
 import { lockstep, MAIN, startLockstep } from "../../support/cli/run-lockstep.ts";
@@ -24,6 +24,7 @@ import { workload } from "../../support/manifests/workload-manifests.ts";
 import { fromSecret, podWithEnv, secret } from "../../support/plan/restart-fixture.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { suiteSize } from "../../support/runner/soak.ts";
 
 const PAGE_BUILD = "tsc -p tsconfig.page.json --noCheck";
 
@@ -152,12 +153,12 @@ async function useRelease(main: string, workspace: Workspace): Promise<void> {
 }
 
 describeReal("an upgrade from a release", () => {
-  test.for(RELEASES)(
+  test.concurrent.for(RELEASES)(
     "%s: restarts no pod, reruns no Job and keeps the stack's state",
     {
       timeout: 240_000,
     },
-    async (release) => {
+    async (release, { onTestFinished }) => {
       const workspace = await openWorkspace();
       onTestFinished(async () => workspace.close());
       const { folder, namespace, repository, user } = workspace;
@@ -206,24 +207,27 @@ describeReal("an upgrade from a release", () => {
   );
 });
 
-test.for(RELEASES)("the embedded cluster keeps the objects that %s stored", async (release) => {
-  const { folder, kubeconfig } = await openEmbeddedWorkspace();
-  async function objectsUnder(main: string): Promise<string> {
-    const agent = startLockstep(["run"], { folder, main });
-    await eventually("the example is in sync", () => agent.said().includes("in sync at"), {
-      timeoutMs: 80_000,
-    });
-    const columns =
-      "custom-columns=KIND:.kind,NAME:.metadata.name,UID:.metadata.uid,GENERATION:.metadata.generation";
-    const { stdout } = await kubectl(
-      ["get", "pods,deployments,statefulsets,configmaps,secrets", "-A", "-o", columns],
-      { kubeconfig },
-    );
-    agent.signal("SIGTERM");
-    await agent.ended;
-    return stdout;
-  }
-  const before = await objectsUnder(mainOf(release));
-  expect(before).toMatch(/^Pod +web-/m);
-  expect(await objectsUnder(MAIN)).toBe(before);
-});
+test.for(suiteSize({ sample: RELEASES.slice(-1), soak: RELEASES }))(
+  "the embedded cluster keeps the objects that %s stored",
+  async (release) => {
+    const { folder, kubeconfig } = await openEmbeddedWorkspace();
+    async function objectsUnder(main: string): Promise<string> {
+      const agent = startLockstep(["run"], { folder, main });
+      await eventually("the example is in sync", () => agent.said().includes("in sync at"), {
+        timeoutMs: 80_000,
+      });
+      const columns =
+        "custom-columns=KIND:.kind,NAME:.metadata.name,UID:.metadata.uid,GENERATION:.metadata.generation";
+      const { stdout } = await kubectl(
+        ["get", "pods,deployments,statefulsets,configmaps,secrets", "-A", "-o", columns],
+        { kubeconfig },
+      );
+      agent.signal("SIGTERM");
+      await agent.ended;
+      return stdout;
+    }
+    const before = await objectsUnder(mainOf(release));
+    expect(before).toMatch(/^Pod +web-/m);
+    expect(await objectsUnder(MAIN)).toBe(before);
+  },
+);

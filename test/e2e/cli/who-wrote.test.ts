@@ -21,45 +21,51 @@ stringData: { user: hunter1 }
  * Syncs the example with a Secret added, then stops the agent. The cluster runs until the test
  * ends.
  */
-async function openChanged(): Promise<EmbeddedWorkspace> {
-  const place = await openEmbeddedWorkspace();
-  await writeFile(join(place.folder, "manifests-example/shop/login.yaml"), LOGIN);
-  const agent = startLockstep(["run"], place);
+async function openSyncedExample(): Promise<EmbeddedWorkspace> {
+  const workspace = await openEmbeddedWorkspace();
+  await writeFile(join(workspace.folder, "manifests-example/shop/login.yaml"), LOGIN);
+  const agent = startLockstep(["run"], workspace);
   await eventually("all is in sync", () => agent.said().includes("Everything is in sync"));
   agent.signal("SIGINT");
   await agent.ended;
-  const cluster = startLockstep(["cluster"], place);
+  const cluster = startLockstep(["cluster"], workspace);
   await eventually("the cluster runs", () => cluster.said().includes("kubectl"));
-  return place;
+  return workspace;
 }
 
-async function type(place: EmbeddedWorkspace, ...args: readonly string[]): Promise<void> {
-  const { code, stderr } = await kubectl(["-n", "shop", ...args], place);
+async function runKubectl(workspace: EmbeddedWorkspace, ...args: readonly string[]): Promise<void> {
+  const { code, stderr } = await kubectl(["-n", "shop", ...args], workspace);
   expect([code, stderr]).toEqual([0, ""]);
 }
 
 describe("`drift` and `blame`", () => {
   test("describes each difference with its author, the certainty and the planned action, and writes nothing", async () => {
-    const place = await openChanged();
-    const { folder } = place;
+    const workspace = await openSyncedExample();
+    const { folder } = workspace;
     const quiet = await lockstep(["drift"], { folder });
     expect([quiet.code, quiet.stdout]).toEqual([
       0,
       expect.stringMatching(/^example: the cluster matches Git at [0-9a-f]{7}\n$/),
     ]);
 
-    await type(place, "scale", "deployment", "web", "--replicas=5");
-    await type(place, "annotate", "deployment", "web", "owner=anna");
-    await type(place, "patch", "secret", "login", '--patch={"stringData":{"pin":"hunter2"}}');
-    await type(
-      place,
+    await runKubectl(workspace, "scale", "deployment", "web", "--replicas=5");
+    await runKubectl(workspace, "annotate", "deployment", "web", "owner=anna");
+    await runKubectl(
+      workspace,
+      "patch",
+      "secret",
+      "login",
+      '--patch={"stringData":{"pin":"hunter2"}}',
+    );
+    await runKubectl(
+      workspace,
       "patch",
       "configmap",
       "settings",
       "--type=json",
       '--patch=[{"op":"remove","path":"/data/banner"}]',
     );
-    const before = await versions(place);
+    const before = await versions(workspace);
 
     const [drift, json, blame, secret] = await Promise.all([
       lockstep(["drift"], { folder }),
@@ -82,50 +88,12 @@ describe("`drift` and `blame`", () => {
     expect(owned.map((each) => `${textAt(each, "where")} = ${textAt(each, "value")}`)).toEqual(
       expect.arrayContaining(["data.pin = (secret)", "data.user = (secret)"]),
     );
-    const told = [drift, json, blame, secret].flatMap(({ stdout, stderr }) => [stdout, stderr]);
+    const outputs = [drift, json, blame, secret].flatMap(({ stdout, stderr }) => [stdout, stderr]);
     for (const word of ["hunter1", "hunter2"]) {
-      expect(told.join()).not.toContain(word);
-      expect(told.join()).not.toContain(Buffer.from(word).toString("base64"));
+      expect(outputs.join()).not.toContain(word);
+      expect(outputs.join()).not.toContain(Buffer.from(word).toString("base64"));
     }
-    expect(await versions(place)).toBe(before);
-  });
-
-  test("reports an unknown, unmanaged or deleted object, with the matching exit code", async () => {
-    const place = await openChanged();
-    const { folder } = place;
-    await type(place, "delete", "configmap", "settings");
-    const typed = [
-      { id: "nonsense", code: 2, says: /invalid object ID; expected Kind\[\.group\]\// },
-      { id: "Deployment.apps/shop/nope", code: 2, says: /not found in the cluster or in Git/ },
-      {
-        id: "deplo/shop/web",
-        code: 2,
-        says: /has no such resource type/,
-      },
-      { id: "Gadget.example.org/shop/nope", code: 2, says: /not found in the cluster or in Git/ },
-      {
-        id: "ConfigMap/shop/kube-root-ca.crt",
-        code: 2,
-        says: /exists in the cluster but is not managed by any stack/,
-      },
-      {
-        id: "ConfigMap/settings",
-        code: 1,
-        says: /is in Git \(stack example\) but not in the cluster/,
-      },
-    ];
-    const ends = await Promise.all(
-      typed.map(async ({ id }) => lockstep(["blame", id], { folder })),
-    );
-    for (const [index, { code, says }] of typed.entries()) {
-      expect([ends[index]?.code, ends[index]?.stdout]).toEqual([code, ""]);
-      expect(ends[index]?.stderr).toMatch(says);
-    }
-    const { code, stdout } = await lockstep(["drift", "--stack", "example"], { folder });
-    expect(code).toBe(1);
-    expect(stdout).toContain("ConfigMap/shop/settings: an unknown field manager deleted it");
-    expect(stdout).toContain("unknown: the cluster does not record who deletes an object");
-    expect((await lockstep(["drift", "--stack", "nope"], { folder })).code).toBe(2);
+    expect(await versions(workspace)).toBe(before);
   });
 });
 

@@ -1,13 +1,12 @@
 import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { onTestFinished } from "vitest";
 import { parse } from "yaml";
 import { isJsonObject, textAt } from "../../../src/core/model/object/json.ts";
 import { KubeClient } from "../cluster/kube-client.ts";
 import { freePorts } from "../real/free-ports.ts";
 import { eventually } from "../runner/eventually.ts";
-import { type RunningLockstep, startLockstep } from "./run-lockstep.ts";
+import { type RunningLockstep, spawnLockstep } from "./run-lockstep.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
@@ -21,15 +20,15 @@ export interface QuickStart {
   readonly page: string;
   /** A separate client for the embedded cluster. */
   readonly cluster: KubeClient;
+  close(): Promise<void>;
 }
 
 /**
  * Starts the built program in a new folder as `npm start` does, but with free ports and faster pods
- * and reports. Waits until the example is in sync.
+ * and reports. Waits until the example is in sync. The caller must close it.
  */
 export async function runQuickStart(): Promise<QuickStart> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-newcomer-"));
-  onTestFinished(async () => rm(folder, { recursive: true, force: true }));
   await cp(join(ROOT, "manifests-example"), join(folder, "manifests-example"), { recursive: true });
   const [page = 0, probes = 0] = await freePorts(2);
   const written = await readFile(join(ROOT, "agent.config.yaml"), "utf8");
@@ -39,18 +38,31 @@ export async function runQuickStart(): Promise<QuickStart> {
     .replace(/^ {2}connect: embedded.*$/m, "$&\n  embedded: { podStart: 100ms }")
     .concat("    reports: { every: 1s }\n");
   await writeFile(join(folder, "agent.config.yaml"), config);
-  const agent = startLockstep(["run"], { folder });
+  const agent = spawnLockstep(["run"], { folder, timeoutMs: 600_000 });
+  async function stop(): Promise<void> {
+    agent.signal("SIGKILL");
+    await agent.ended;
+    await rm(folder, { recursive: true, force: true });
+  }
   await eventually("in sync", () => agent.said().includes("example: in sync"), {
     timeoutMs: 40_000,
+  }).catch(async (error) => {
+    await stop();
+    throw error;
   });
   const kubeconfig = join(folder, ".lockstep/kubeconfig");
+  const cluster = await connect(kubeconfig);
   return {
     folder,
     repository: join(folder, ".lockstep/repository"),
     kubeconfig,
     agent,
     page: `http://127.0.0.1:${page}`,
-    cluster: await connect(kubeconfig),
+    cluster,
+    async close() {
+      await cluster.close();
+      await stop();
+    },
   };
 }
 
@@ -58,11 +70,9 @@ async function connect(kubeconfig: string): Promise<KubeClient> {
   const file: unknown = parse(await readFile(kubeconfig, "utf8"));
   const read = isJsonObject(file) ? file : {};
   const ca = textAt(read, "clusters", 0, "cluster", "certificate-authority-data") ?? "";
-  const client = new KubeClient({
+  return new KubeClient({
     url: textAt(read, "clusters", 0, "cluster", "server") ?? "",
     ca: Buffer.from(ca, "base64").toString("utf8"),
     token: textAt(read, "users", 0, "user", "token") ?? "",
   });
-  onTestFinished(async () => client.close());
-  return client;
 }

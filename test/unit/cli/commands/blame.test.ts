@@ -25,6 +25,6 @@ test("a deleted object exits with 1, and `drift` reports its author as unknown",
   });
   const { code, stdout } = await runFakeCommand(fake, "drift --stack shop");
   expect(code).toBe(1);
-  expect(stdout).toContain("ConfigMap/shop/sky: somebody deleted it");
+  expect(stdout).toContain("ConfigMap/shop/sky: an unknown field manager deleted it");
   expect(stdout).toContain("unknown: the cluster does not record who deletes an object");
 });
