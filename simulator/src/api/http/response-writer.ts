@@ -156,7 +156,7 @@ export interface Backlog {
   remove(response: SlowResponse): void;
   /** Counts a queued buffer once, however many responses share it. Returns whether it is new. */
   hold(bytes: Buffer): boolean;
-  /** Undoes one `hold`. */
+  /** Undoes one `retain`. */
   release(bytes: Buffer): void;
   /** Counts bytes of an incomplete request body. A negative number releases them. */
   receive(bytes: number): void;

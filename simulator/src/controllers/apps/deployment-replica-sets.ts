@@ -273,7 +273,7 @@ function rollingPortions(
   return { maxSurge, maxUnavailable: Math.min(maxUnavailable, replicas) };
 }
 
-/** Resolves a number, or a percentage of `whole`. */
+/** Resolves a number, or a percentage of `total`. */
 export function portionOf(value: Json | undefined, whole: number, rounding: "up" | "down"): number {
   if (typeof value === "number") return value;
   if (typeof value !== "string" || !value.endsWith("%")) return 0;
