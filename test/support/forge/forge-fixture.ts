@@ -148,23 +148,32 @@ async function makeMockForgeFixture(
   };
 }
 
-/** A real Gitea. */
+let workerGitea: Promise<Gitea> | undefined;
+
+/** The Gitea that the test files of one worker share. The watchdog stops it when the worker exits. */
+async function sharedGitea(): Promise<Gitea> {
+  workerGitea ??= startGitea();
+  const gitea = await workerGitea;
+  // A test that failed during an outage has left it stopped.
+  await gitea.startServer();
+  return gitea;
+}
+
+/** A real Gitea: the worker's shared one, or with `pageSize` a new one. */
 export async function makeGiteaFixture(
   options: { readonly pageSize?: number } = {},
 ): Promise<GiteaFixture> {
-  const gitea = await startGitea(options);
+  const isShared = options.pageSize === undefined;
+  const gitea = isShared ? await sharedGitea() : await startGitea(options);
   const { admin } = gitea;
   const at = { forge: "gitea", api: gitea.api, caFile: undefined } as const;
   const { opened, open } = opener(at, admin.token);
-  let made = 0;
   return {
     gitea,
     token: admin.token,
     open,
-    async makeRepository() {
-      made += 1;
-      return (await admin.makeRepository(`stack-${made}`)).path;
-    },
+    makeRepository: async () =>
+      (await admin.makeRepository(`stack-${randomBytes(4).toString("hex")}`)).path,
     push: async (path, branch) =>
       admin.commitFiles(path, { branch, files: { "a.txt": randomBytes(8).toString("hex") } }),
     merge: async (path, number) => admin.merge(path, number),
@@ -186,7 +195,7 @@ export async function makeGiteaFixture(
     statusesOf: async (path, commit) => admin.statusesOf(path, commit),
     async close() {
       await Promise.all(opened.map(async (port) => port.close()));
-      await gitea.stop();
+      if (!isShared) await gitea.stop();
     },
   };
 }

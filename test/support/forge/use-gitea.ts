@@ -1,10 +1,7 @@
 import { afterAll, beforeAll } from "vitest";
 import { type GiteaFixture, makeGiteaFixture } from "./forge-fixture.ts";
 
-/**
- * Starts a real Gitea before the tests of one `describe`, and stops it after them. @returns a
- * getter for it.
- */
+/** Provides a real Gitea to the tests of one `describe`, and returns a getter for it. */
 export function useGitea(options: Parameters<typeof makeGiteaFixture>[0] = {}): () => GiteaFixture {
   let fixture: GiteaFixture | undefined;
   beforeAll(async () => {

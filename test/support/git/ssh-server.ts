@@ -59,6 +59,8 @@ export async function startSshServer(): Promise<SshServer> {
 HostKey ${folder}/host
 AuthorizedKeysFile ${sshKeyFile}.pub
 AuthenticationMethods publickey
+# The default post-quantum key exchange is most of the cost of a login.
+KexAlgorithms curve25519-sha256
 StrictModes no
 PidFile none
 DisableForwarding yes

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { request } from "undici";
 import { GiteaClient } from "../forge/gitea-client.ts";
-import { ChildPrograms } from "./child-programs.ts";
+import { type ChildProgram, ChildPrograms } from "./child-programs.ts";
 import { freePorts } from "./free-ports.ts";
 import { programPath } from "./programs.ts";
 import { untilReady } from "./until-ready.ts";
@@ -19,11 +19,11 @@ export interface Gitea {
   readonly api: string;
   /** A client with the administrator's token. */
   readonly admin: GiteaClient;
-  /** Ends the program; its data stays. */
+  /** Stops the process and keeps its data. */
   stopServer(): Promise<void>;
-  /** Starts it again on the same port. */
+  /** Starts the process again on the same port, unless it is running. */
   startServer(): Promise<void>;
-  /** Ends the program and removes its folder. */
+  /** Stops the process and removes its folder. */
   stop(): Promise<void>;
 }
 
@@ -40,21 +40,28 @@ export async function startGitea(
   const [port = 0] = await freePorts(1);
   const url = `http://127.0.0.1:${port}`;
   const config = join(folder, "app.ini");
-  const at = ["--work-path", folder, "--config", config];
+  const pathFlags = ["--work-path", folder, "--config", config];
   const programs = new ChildPrograms(folder);
+  const internalToken = randomBytes(32).toString("hex");
+  let server: ChildProgram | undefined;
   async function startServer(): Promise<void> {
-    const server = programs.start(PROGRAM, program, ["web", ...at]);
+    if (server?.hasEnded() === false) return;
+    server = programs.start(PROGRAM, program, ["web", ...pathFlags]);
     await untilReady(server, async () => {
-      const answer = await request(`${url}/api/healthz`);
-      await answer.body.dump();
-      return answer.statusCode === 200;
+      const response = await request(`${url}/api/healthz`);
+      await response.body.dump();
+      return response.statusCode === 200;
     });
   }
   try {
-    await writeFile(config, settings({ folder, port, pageSize }));
-    await writeHooks(join(folder, "hooks"), [program, ...at]);
-    await promisify(execFile)(program, ["migrate", ...at]);
-    const token = await createAdmin(program, at);
+    await writeFile(config, settings({ folder, port, pageSize, internalToken }));
+    await writeHooks(join(folder, "hooks"), {
+      command: [program, ...pathFlags],
+      url,
+      internalToken,
+    });
+    await promisify(execFile)(program, ["migrate", ...pathFlags]);
+    const token = await createAdmin(program, pathFlags);
     await startServer();
     return {
       url,
@@ -72,24 +79,55 @@ export async function startGitea(
 }
 
 /**
- * Replaces the Git hooks that Gitea writes into each repository, because starting Gitea is most of the cost of a push.
- * These start it without garbage collection. The `update` hook is left out: it only rejects pushes to `refs/pull`.
+ * Replaces the Git hooks that Gitea writes into each repository. Those start the `gitea` program, which is most of the
+ * cost of a push, only to send one request to the server. These send that request with curl. They start the program only
+ * if the request fails, so a rejected push still gets Gitea's own message. The `update` hook is left out: it only rejects
+ * pushes to `refs/pull`.
+ * @see https://github.com/go-gitea/gitea/blob/main/cmd/hook.go
  */
-async function writeHooks(folder: string, command: readonly string[]): Promise<void> {
+async function writeHooks(
+  folder: string,
+  server: {
+    readonly command: readonly string[];
+    readonly url: string;
+    readonly internalToken: string;
+  },
+): Promise<void> {
   await mkdir(folder);
-  const quoted = command.map((word) => `'${word}'`).join(" ");
-  for (const hook of ["pre-receive", "post-receive", "proc-receive"]) {
-    const script = `#!/bin/sh\nGOGC=off exec ${quoted} hook ${hook}\n`;
+  const command = server.command.map((word) => `'${word}'`).join(" ");
+  const body = JSON.stringify({
+    OldCommitIDs: ["$old"],
+    NewCommitIDs: ["$new"],
+    RefFullNames: ["$ref"],
+    UserID: "$GITEA_PUSHER_ID",
+    UserName: "$GITEA_PUSHER_NAME",
+    PullRequestID: "${GITEA_PR_ID:-0}",
+    PushTrigger: "$GITEA_PUSH_TRIGGER",
+    GitObjectDirectory: "$GIT_OBJECT_DIRECTORY",
+    GitAlternativeObjectDirectories: "$GIT_ALTERNATE_OBJECT_DIRECTORIES",
+    GitQuarantinePath: "$GIT_QUARANTINE_PATH",
+    // The two ids are numbers, so they lose their quotes.
+  }).replaceAll(/(?<=ID":)"([^"]+)"/g, "$1");
+  for (const hook of ["pre-receive", "post-receive"]) {
+    const script = `#!/bin/sh
+[ "$GITEA_INTERNAL_PUSH" = true ] && exit 0
+while read -r old new ref; do
+  curl --silent --fail --noproxy '*' --output /dev/null --data ${JSON.stringify(body)} \\
+    --header 'Content-Type: application/json' --header 'X-Gitea-Internal-Auth: Bearer ${server.internalToken}' \\
+    "${server.url}/api/internal/hook/${hook}/$GITEA_REPO_USER_NAME/$GITEA_REPO_NAME" 2>/dev/null ||
+    echo "$old $new $ref" | ${command} hook ${hook} || exit 1
+done
+`;
     await writeFile(join(folder, hook), script, { mode: 0o700 });
   }
 }
 
-async function createAdmin(program: string, at: readonly string[]): Promise<string> {
+async function createAdmin(program: string, pathFlags: readonly string[]): Promise<string> {
   const { stdout } = await promisify(execFile)(program, [
     "admin",
     "user",
     "create",
-    ...at,
+    ...pathFlags,
     "--admin",
     `--username=${ADMIN}`,
     `--email=${ADMIN}@example.com`,
@@ -105,10 +143,11 @@ async function createAdmin(program: string, at: readonly string[]): Promise<stri
 }
 
 /** @see https://docs.gitea.com/administration/config-cheat-sheet */
-function settings(place: {
+function settings(options: {
   readonly folder: string;
   readonly port: number;
   readonly pageSize: number;
+  readonly internalToken: string;
 }): string {
   return `APP_NAME = Gitea
 RUN_USER = ${userInfo().username}
@@ -117,27 +156,30 @@ I_AM_BEING_UNSAFE_RUNNING_AS_ROOT = true
 [server]
 PROTOCOL = http
 HTTP_ADDR = 127.0.0.1
-HTTP_PORT = ${place.port}
-ROOT_URL = http://127.0.0.1:${place.port}/
-APP_DATA_PATH = ${join(place.folder, "data")}
+HTTP_PORT = ${options.port}
+ROOT_URL = http://127.0.0.1:${options.port}/
+APP_DATA_PATH = ${join(options.folder, "data")}
 OFFLINE_MODE = true
 DISABLE_SSH = true
 [database]
 DB_TYPE = sqlite3
-PATH = ${join(place.folder, "gitea.db")}
+PATH = ${join(options.folder, "gitea.db")}
 SQLITE_JOURNAL_MODE = WAL
 [repository]
-ROOT = ${join(place.folder, "repositories")}
+ROOT = ${join(options.folder, "repositories")}
 DEFAULT_BRANCH = main
 [git.config]
-core.hooksPath = ${join(place.folder, "hooks")}
+core.hooksPath = ${join(options.folder, "hooks")}
 [security]
 INSTALL_LOCK = true
+INTERNAL_TOKEN = ${options.internalToken}
+; The default number of iterations slows every request with a password.
+PASSWORD_HASH_ALGO = pbkdf2$100$50
 SECRET_KEY = ${randomBytes(32).toString("hex")}
 [service]
 DISABLE_REGISTRATION = true
 [api]
-MAX_RESPONSE_ITEMS = ${place.pageSize}
+MAX_RESPONSE_ITEMS = ${options.pageSize}
 [webhook]
 ALLOWED_HOST_LIST = loopback
 [queue]
