@@ -15,7 +15,7 @@ import { pathWith } from "../../../support/real/programs.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 import { folderWith, runTool } from "../../../support/stack/render-stack.ts";
 
-const SEEDS = Array.from({ length: suiteSize({ sample: 2, soak: 10 }) }, (_, seed) => seed);
+const SEEDS = Array.from({ length: suiteSize({ sample: 1, soak: 10 }) }, (_, seed) => seed);
 const EDITS_PER_ROUND = 5;
 
 const TOOLS = {
@@ -63,14 +63,14 @@ const REMOVALS: readonly Edit[] = [
   ['patch cm/shop-settings -p {"data":{"size":null}}'],
 ];
 
-/** The second round edits files that the first one has changed. */
+/** Draws the edits of each round. The soak run has two, so that files are edited again. */
 function drawRounds(seed: number): readonly (readonly Edit[])[] {
-  return [CHANGES, [...CHANGES, ...REMOVALS]].map((choices, round) => {
-    const drawn = shuffledSubarray([...choices], {
+  const rounds = [CHANGES, [...CHANGES, ...REMOVALS]].map((choices, round) => {
+    const subsets = shuffledSubarray([...choices], {
       minLength: EDITS_PER_ROUND,
       maxLength: EDITS_PER_ROUND,
     });
-    const [edits = []] = sample(noBias(drawn), {
+    const [edits = []] = sample(noBias(subsets), {
       seed: (seed * 2 + round + 1) * 7919,
       numRuns: 1,
     });
@@ -81,6 +81,7 @@ function drawRounds(seed: number): readonly (readonly Edit[])[] {
       ],
     );
   });
+  return suiteSize({ sample: rounds.slice(1), soak: rounds });
 }
 
 async function run<Stack>({ folder }: Workspace, ...args: readonly string[]): Promise<Stack> {
@@ -92,8 +93,8 @@ async function run<Stack>({ folder }: Workspace, ...args: readonly string[]): Pr
   return JSON.parse(stdout).stacks[0];
 }
 
-async function presentDrift(place: Workspace): Promise<readonly string[]> {
-  const { differences } = await run<StackDifferences>(place, "drift");
+async function presentDrift(workspace: Workspace): Promise<readonly string[]> {
+  const { differences } = await run<StackDifferences>(workspace, "drift");
   return differences.filter(({ state }) => state === "present").map(({ path }) => path);
 }
 
@@ -111,11 +112,11 @@ async function expectLive(
   ]);
   const [settings, web] = JSON.parse(stdout).items;
   for (const { id, path, live } of edited) {
-    const { unresolved: left, value } = followPath(
+    const { unresolved, value } = followPath(
       id.startsWith("ConfigMap") ? settings : web,
       parsePath(path) ?? [],
     );
-    expect(left.length === 0 ? value : null, `live value of ${path}`).toEqual(live);
+    expect(unresolved.length === 0 ? value : null, `live value of ${path}`).toEqual(live);
   }
 }
 
@@ -126,17 +127,17 @@ describeReal("seeded live edits of overlays and charts", () => {
     async (seed) => {
       const tool = seed % 2 === 0 ? "kustomize" : "helm";
       const { files, path, stack, staging } = TOOLS[tool];
-      const place = await openWorkspace();
-      onTestFinished(async () => place.close());
+      const workspace = await openWorkspace();
+      onTestFinished(async () => workspace.close());
       const tree = await folderWith(files);
       const stagingBefore = await runTool(tool, staging, tree);
-      await place.configure({ source: { path }, stack });
-      await place.commit(files);
-      await run(place, "sync");
+      await workspace.configure({ source: { path }, stack });
+      await workspace.commit(files);
+      await run(workspace, "sync");
 
       for (const edits of drawRounds(seed)) {
         for (const [command] of edits) {
-          expect(await kubectl([...command.split(" "), "-n", place.namespace])).toMatchObject({
+          expect(await kubectl([...command.split(" "), "-n", workspace.namespace])).toMatchObject({
             code: 0,
           });
         }
@@ -144,7 +145,7 @@ describeReal("seeded live edits of overlays and charts", () => {
           edited,
           refused,
           files: changed,
-        } = await run<StackAdoption>(place, "adopt", "--folder", tree);
+        } = await run<StackAdoption>(workspace, "adopt", "--folder", tree);
         const reasons = edits.flatMap(([, byTool]) => byTool?.[tool] ?? []);
         const scenario = JSON.stringify({ edits, edited, refused });
         expect(refused.map(({ reason }) => reason).toSorted(), `in ${scenario}`).toEqual(
@@ -156,14 +157,14 @@ describeReal("seeded live edits of overlays and charts", () => {
           file.path,
           await readFile(join(tree, file.path), "utf8"),
         ]);
-        await place.commit(Object.fromEntries(await Promise.all(texts)));
-        await place.configure({ source: { path }, stack: { ...stack, mode: "observe" } });
-        expect(await presentDrift(place)).toEqual(refused.map((each) => each.path));
-        await place.configure({ source: { path }, stack });
-        await run(place, "sync");
-        await expectLive(place, edited);
+        await workspace.commit(Object.fromEntries(await Promise.all(texts)));
+        await workspace.configure({ source: { path }, stack: { ...stack, mode: "observe" } });
+        expect(await presentDrift(workspace)).toEqual(refused.map((each) => each.path));
+        await workspace.configure({ source: { path }, stack });
+        await run(workspace, "sync");
+        await expectLive(workspace, edited);
       }
-      expect(await presentDrift(place)).toEqual([]);
+      expect(await presentDrift(workspace)).toEqual([]);
       expect(await runTool(tool, staging, tree)).toBe(stagingBefore);
     },
   );

@@ -18,7 +18,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { type GiteaClone, openGiteaClone } from "../../../support/forge/gitea-clone.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { suiteSize } from "../../../support/runner/soak.ts";
+import { IS_SOAK, suiteSize } from "../../../support/runner/soak.ts";
 import {
   drawEdits,
   type MadeEdit,
@@ -34,7 +34,7 @@ const EVERY_MS = 1_000;
 const BATCHES = suiteSize({ sample: 1, soak: 5 });
 /** A pull request proposes at most 100 changes. */
 const EDITS = suiteSize({ sample: 20, soak: 60 });
-const ENFORCED = suiteSize({ sample: 20, soak: 40 });
+const ENFORCED_EDITS = 40;
 
 interface Fixture extends GiteaStack {
   readonly clock: MovableClock;
@@ -75,36 +75,40 @@ describeReal("Adopting many live edits through Gitea", () => {
     expect(commentsOf(await filesOf(fixture))).toEqual(commentsOf(styledFiles()));
   });
 
-  test("under enforce, merging reverted edits writes each object once with the adopted values", {
-    timeout: 120_000,
-  }, async () => {
-    const fixture = await open("enforce");
-    const { stack } = fixture;
-    const { namespace } = stack;
-    const edits = drawEdits(seededRandom(99), ENFORCED, { namespace, isMapsOnly: true });
-    await offer(fixture, edits);
-    const mark = await auditMark();
-    await merge(fixture);
-    await passes(stack, 2);
-    const written = await writesSince(stack, mark);
-    expect(written.length).toBeLessThanOrEqual(ENFORCED);
-    const names = written.map(({ uri }) => uri.split("?")[0]);
-    expect(names).toEqual([...new Set(names)]);
-    for (const { target, steps, value } of edits) {
-      const live = valueAt(await admin().get(target), ...steps);
-      expect(live, `${target.name} ${steps.join(".")}`).toBe(value ?? undefined);
-    }
-    await expectGitIsLive(fixture);
-  });
+  test.runIf(IS_SOAK)(
+    "under enforce, merging reverted edits writes each object once with the adopted values",
+    {
+      timeout: 120_000,
+    },
+    async () => {
+      const fixture = await open("enforce");
+      const { stack } = fixture;
+      const { namespace } = stack;
+      const edits = drawEdits(seededRandom(99), ENFORCED_EDITS, { namespace, isMapsOnly: true });
+      await editAndPropose(fixture, edits);
+      const mark = await auditMark();
+      await merge(fixture);
+      await passes(stack, 2);
+      const written = await writesSince(stack, mark);
+      expect(written.length).toBeLessThanOrEqual(ENFORCED_EDITS);
+      const names = written.map(({ uri }) => uri.split("?")[0]);
+      expect(names).toEqual([...new Set(names)]);
+      for (const { target, steps, value } of edits) {
+        const live = valueAt(await admin().get(target), ...steps);
+        expect(live, `${target.name} ${steps.join(".")}`).toBe(value ?? undefined);
+      }
+      await expectGitIsLive(fixture);
+    },
+  );
 });
 
 async function adopt(fixture: Fixture, edits: readonly MadeEdit[]): Promise<StackStatus> {
-  await offer(fixture, edits);
+  await editAndPropose(fixture, edits);
   return merge(fixture);
 }
 
 /** Makes the edits as kubectl, and waits until a pull request proposes them. */
-async function offer(fixture: Fixture, edits: readonly MadeEdit[]): Promise<void> {
+async function editAndPropose(fixture: Fixture, edits: readonly MadeEdit[]): Promise<void> {
   const { stack, clock } = fixture;
   const byObject = groupBy(edits, ({ target }) => `${target.kind} ${target.name}`);
   const targets: Target[] = [];
@@ -170,8 +174,8 @@ async function expectGitIsLive(fixture: Fixture): Promise<void> {
     const { namespace } = fixture.stack;
     const live = await admin().get({ ...targetOf(manifest), namespace });
     expect(normalize(live)).toMatchObject(normalize(manifest));
-    const hasMore = Object.keys(objectAt(live, "data") ?? {}).length;
-    expect(hasMore).toBe(Object.keys(objectAt(manifest, "data") ?? {}).length);
+    const keyCount = Object.keys(objectAt(live, "data") ?? {}).length;
+    expect(keyCount).toBe(Object.keys(objectAt(manifest, "data") ?? {}).length);
   }
 }
 

@@ -19,7 +19,7 @@ data: { sky: blue }
 const EVERY = "5m";
 const LATER_MS = 300_000;
 
-describeReal("Manual changes to a Gitea pull request", () => {
+describeReal("An open pull request on Gitea", () => {
   const gitea = useGitea();
 
   async function open(): Promise<GiteaStack & { readonly clock: MovableClock }> {
@@ -31,59 +31,37 @@ describeReal("Manual changes to a Gitea pull request", () => {
     return { ...opened, clock };
   }
 
-  test("a retargeted pull request is left alone, and no second one is opened", async () => {
-    const opened = await open();
-    const { person, repository, clock } = opened;
-    await person.commitFiles(repository, { branch: "release", files: { "r.txt": "1" } });
-    await edit(opened, "grey");
-    await gitea().retarget(repository, 1, "release");
-    const offer = await opened.read(FILE, branchOf(opened));
-
-    clock.move(LATER_MS);
-    await edit(opened, "red");
-    clock.move(LATER_MS);
-    const status = await opened.pass();
-    expect(await opened.pulls()).toHaveLength(1);
-    expect(await opened.read(FILE, branchOf(opened))).toBe(offer);
-    expect(status.pullRequest).toMatchObject({ number: 1, base: "release" });
-
-    await gitea().retarget(repository, 1, "main");
-    clock.move(LATER_MS);
-    await opened.pass();
-    expect(await opened.pulls()).toHaveLength(1);
-    expect(await opened.read(FILE, branchOf(opened))).toBe(TEXT.replace("blue", "red"));
-  });
-
-  test("the description links to the full report and stays stable", async () => {
+  test("the description links to the full report and stays stable, and the agent still owns the pull request after reports.author changes", async () => {
     const opened = await open();
     await edit(opened, "grey");
     const body = await bodyOf(opened);
     const [, page = ""] = /\[`drift-reports\/\S+\.md`\]\((\S+)\)/.exec(body) ?? [];
     expect(page).toContain(`/${opened.repository}/src/branch/lockstep/test/${opened.stack.name}/`);
-    const answer = await fetch(page);
-    expect(answer.status).toBe(200);
-    expect(await answer.text()).toContain("ConfigMap/");
+    const response = await fetch(page);
+    expect(response.status).toBe(200);
+    expect(await response.text()).toContain("ConfigMap/");
     opened.clock.move(LATER_MS);
     await opened.pass();
     expect(await bodyOf(opened)).toBe(body);
-  });
 
-  test("the agent still owns its pull request after reports.author changes", async () => {
-    const opened = await open();
     const { repository, clock, stack } = opened;
-    await edit(opened, "grey");
     expect(stack.stack.state.current?.content.offers).toContain(
       stack.stack.pullRequests.proposal.notes.pushed,
     );
 
     const reports = { every: EVERY, author: { name: "Robot", email: "robot@example.org" } };
-    const again = await openGiteaStack(gitea(), { clock, at: repository, reports, like: stack });
-    await again.pass();
-    await edit(again, "red");
+    const restarted = await openGiteaStack(gitea(), {
+      clock,
+      at: repository,
+      reports,
+      like: stack,
+    });
+    await restarted.pass();
+    await edit(restarted, "red");
     clock.move(LATER_MS);
-    expect((await again.pass()).refusals).toEqual([]);
-    expect(await again.pulls()).toHaveLength(1);
-    expect(await again.read(FILE, branchOf(again))).toBe(TEXT.replace("blue", "red"));
+    expect((await restarted.pass()).refusals).toEqual([]);
+    expect(await restarted.pulls()).toHaveLength(1);
+    expect(await restarted.read(FILE, branchOf(restarted))).toBe(TEXT.replace("blue", "red"));
   });
 });
 

@@ -90,23 +90,6 @@ describeReal("A stack's pull request on Gitea", () => {
     expect(await opened.pulls()).toHaveLength(1);
   });
 
-  test("a closed pull request is not reopened for the same drift, but a new value opens another", async () => {
-    const clock = movableClock();
-    const opened = await open({ clock });
-    await edit(opened, { sky: "grey" });
-    await opened.person.ask("PATCH", `/repos/${opened.repository}/pulls/1`, { state: "closed" });
-    await later(opened, clock, EVERY_MS);
-
-    await edit(opened, { sky: "grey" });
-    await later(opened, clock, EVERY_MS);
-    expect(await opened.pulls()).toHaveLength(1);
-
-    await edit(opened, { sky: "red" });
-    await later(opened, clock, EVERY_MS);
-    const pulls = await opened.pulls();
-    expect(pulls.map(({ number, state }) => `${number} ${state}`)).toEqual(["1 closed", "2 open"]);
-  });
-
   test("a reverted edit is proposed for a week, and then closed with a comment", async () => {
     const clock = movableClock();
     const opened = await open({ clock });

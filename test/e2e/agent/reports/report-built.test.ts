@@ -8,6 +8,7 @@ import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import { settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
+import { IS_SOAK } from "../../../support/runner/soak.ts";
 import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-stack.ts";
 import { chart, configMap, folderWith, runTool } from "../../../support/stack/render-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -53,14 +54,17 @@ describeReal("Drift of overlays and charts on Gitea", () => {
     expect((await findDifferences(enforcing.stack.stack)).differences).toEqual([]);
   });
 
-  test("drift that cannot be adopted opens a pull request with the report and the reason", async () => {
-    const opened = await open();
-    await edit(opened, "fixed", { value: "grey" });
-    const { title, body } = await untilProposed(opened);
-    expect(title).toMatch(/^Report 1 change/);
-    expect(body).toContain(`${explainUnadopted("no-value")} (\`chart/templates/fixed.yaml\`)`);
-    expect(await editedFiles(opened)).toEqual([]);
-  });
+  test.runIf(IS_SOAK)(
+    "drift that cannot be adopted opens a pull request with the report and the reason",
+    async () => {
+      const opened = await open();
+      await edit(opened, "fixed", { value: "grey" });
+      const { title, body } = await untilProposed(opened);
+      expect(title).toMatch(/^Report 1 change/);
+      expect(body).toContain(`${explainUnadopted("no-value")} (\`chart/templates/fixed.yaml\`)`);
+      expect(await editedFiles(opened)).toEqual([]);
+    },
+  );
 
   test("no decrypted or substituted value reaches the pull request or its commit", async () => {
     const [password, domain] = ["correct-horse-battery", "inner.example"];

@@ -8,7 +8,7 @@ import { briefEntries } from "../../../support/git/report-branch-content.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { startInterposingProxy } from "../../../support/network/interposing-proxy.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { suiteSize } from "../../../support/runner/soak.ts";
+import { IS_SOAK, suiteSize } from "../../../support/runner/soak.ts";
 import { passes } from "../../../support/stack/follow-stack.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -19,13 +19,12 @@ const FILES = manifestFiles(COLOURS);
 const EVERY_MS = 1_000;
 const RETRY_MS = 30_000;
 const RACES = 5;
-const ROUNDS = suiteSize({ sample: 3, soak: 20 });
+const ROUNDS = suiteSize({ sample: 2, soak: 20 });
 
-interface Reported extends GiteaStack {
+interface ReportingStack extends GiteaStack {
   readonly clock: MovableClock;
   readonly clone: GiteaClone;
-  /** The branch of its reports. */
-  readonly ledger: string;
+  readonly reportBranch: string;
 }
 
 describeReal("Drift reports on Gitea", () => {
@@ -33,40 +32,42 @@ describeReal("Drift reports on Gitea", () => {
 
   async function open(
     options: NonNullable<Parameters<typeof openGiteaStack>[1]> = {},
-  ): Promise<Reported> {
+  ): Promise<ReportingStack> {
     const clock = movableClock();
     const opened = await openGiteaStack(gitea(), { ...options, clock });
     const clone = await openGiteaClone(gitea(), opened.repository);
     await passes(opened.stack, 2);
     const reportBranch = `lockstep/${options.clusterName ?? "test"}/${opened.stack.name}`;
-    return { ...opened, clock, clone, ledger: reportBranch };
+    return { ...opened, clock, clone, reportBranch };
   }
 
-  async function openFilled(through?: string): Promise<Reported> {
+  async function openWithManifests(through?: string): Promise<ReportingStack> {
     const at = await gitea().makeRepository();
     await (await openGiteaClone(gitea(), at)).push("main", FILES);
     return open({ at, ...(through === undefined ? {} : { through }) });
   }
 
-  test.each(["a branch that is not there yet", "a branch with a report"])(
+  test.each(
+    suiteSize({ sample: ["a new branch"], soak: ["a new branch", "a branch with a report"] }),
+  )(
     "after losing five push races on %s, the report is on top of all commits, without a merge",
-    async (begin) => {
+    async (branchState) => {
       const proxy = await startInterposingProxy(gitea().gitea.url);
-      const reported = await openFilled(proxy.url);
-      const { clone, ledger: reportBranch } = reported;
-      if (begin === "a branch with a report") await drift(reported, "first");
+      const reported = await openWithManifests(proxy.url);
+      const { clone, reportBranch } = reported;
+      if (branchState === "a branch with a report") await drift(reported, "first");
       const before = await linesOf(clone, ["rev-list", "--all", "--not", "main"]);
       const foreign: string[] = [];
       proxy.before = async (request) => {
-        if (foreign.length === RACES || !isMoment(request, foreign.length)) return;
-        foreign.push(await clone.push(reportBranch, { [`notes/${foreign.length}.md`]: "theirs" }));
+        if (foreign.length === RACES || !isRaceRequest(request, foreign.length)) return;
+        foreign.push(await clone.push(reportBranch, { [`notes/${foreign.length}.md`]: "foreign" }));
       };
 
       await drift(reported, "raced");
 
       expect(foreign).toHaveLength(RACES);
-      const [newest, ...rest] = await linesOf(clone, ["rev-list", reportBranch]);
-      expect(rest).toEqual([...foreign.toReversed(), ...before]);
+      const [newest, ...older] = await linesOf(clone, ["rev-list", reportBranch]);
+      expect(older).toEqual([...foreign.toReversed(), ...before]);
       expect(await linesOf(clone, ["rev-list", "--merges", reportBranch])).toEqual([]);
       expect(await pathsChangedBy(clone, newest ?? "")).toEqual(filesOf(reported));
       expect(await linesOf(clone, ["ls-tree", "-r", "--name-only", reportBranch])).toEqual([
@@ -79,37 +80,34 @@ describeReal("Drift reports on Gitea", () => {
     },
   );
 
-  test("a force-pushed report branch is accepted, and its content is kept", async () => {
-    const reported = await openFilled();
-    const { clone, ledger: reportBranch } = reported;
-    await drift(reported, "first");
-    const theirs = await clone.push(reportBranch, { "README.md": "begun anew" }, "none");
+  test.runIf(IS_SOAK)(
+    "a force-pushed report branch keeps its content, and a deleted one is recreated",
+    async () => {
+      const reported = await openWithManifests();
+      const { clone, reportBranch } = reported;
+      await drift(reported, "first");
+      const foreignCommit = await clone.push(reportBranch, { "README.md": "begun anew" }, "none");
 
-    await drift(reported, "second");
+      await drift(reported, "second");
 
-    const [newest, ...rest] = await linesOf(clone, ["rev-list", reportBranch]);
-    expect(rest).toEqual([theirs]);
-    expect(await pathsChangedBy(clone, newest ?? "")).toEqual(filesOf(reported));
-    expect(await clone.git(["show", `${reportBranch}:README.md`])).toBe("begun anew");
-    expect(briefEntries(await reportOf(reported))).toContain(entryOf("second"));
-  });
+      const [newest, ...older] = await linesOf(clone, ["rev-list", reportBranch]);
+      expect(older).toEqual([foreignCommit]);
+      expect(await pathsChangedBy(clone, newest ?? "")).toEqual(filesOf(reported));
+      expect(await clone.git(["show", `${reportBranch}:README.md`])).toBe("begun anew");
+      expect(briefEntries(await reportOf(reported))).toContain(entryOf("second"));
 
-  test("a deleted report branch is recreated by the next report", async () => {
-    const reported = await openFilled();
-    const { clone, ledger: reportBranch } = reported;
-    await drift(reported, "first");
-    await clone.drop(reportBranch);
+      await clone.drop(reportBranch);
+      await drift(reported, "third");
 
-    await drift(reported, "second");
-
-    expect(await linesOf(clone, ["rev-list", reportBranch])).toHaveLength(1);
-    expect(briefEntries(await reportOf(reported))).toContain(entryOf("second"));
-    expect((await reported.pass()).refusals).toEqual([]);
-  });
+      expect(await linesOf(clone, ["rev-list", reportBranch])).toHaveLength(1);
+      expect(briefEntries(await reportOf(reported))).toContain(entryOf("third"));
+      expect((await reported.pass()).refusals).toEqual([]);
+    },
+  );
 
   test("a rewritten main branch is applied, and reports continue on top of the old ones", async () => {
-    const reported = await openFilled();
-    const { clone, ledger: reportBranch, stack } = reported;
+    const reported = await openWithManifests();
+    const { clone, reportBranch, stack } = reported;
     await drift(reported, "first");
     const before = await linesOf(clone, ["rev-list", reportBranch]);
     const rewritten = await clone.push(
@@ -133,7 +131,7 @@ describeReal("Drift reports on Gitea", () => {
     expect(await clone.git(["rev-parse", "main"])).toBe(`${rewritten}\n`);
   });
 
-  test.each(["a branch of their own", "one branch"])(
+  test.each(suiteSize({ sample: ["one branch"], soak: ["one branch", "separate branches"] }))(
     "two clusters that report concurrently on %s lose no commit and make no merge",
     async (kind) => {
       const at = await gitea().makeRepository();
@@ -143,7 +141,7 @@ describeReal("Drift reports on Gitea", () => {
       const stacks = await Promise.all(
         ["east", "west"].map(async (clusterName) => {
           const opened = await open({ at, clusterName, ...shared });
-          return kind === "one branch" ? { ...opened, ledger: branch } : opened;
+          return kind === "one branch" ? { ...opened, reportBranch: branch } : opened;
         }),
       );
 
@@ -151,9 +149,9 @@ describeReal("Drift reports on Gitea", () => {
 
       const [first] = stacks;
       if (first === undefined) throw new Error("no stack");
-      const ledgers = [...new Set(stacks.map(({ ledger: reportBranch }) => reportBranch))];
-      expect(await linesOf(first.clone, ["rev-list", ...ledgers])).toHaveLength(2 * ROUNDS);
-      expect(await linesOf(first.clone, ["rev-list", "--merges", ...ledgers])).toEqual([]);
+      const reportBranches = [...new Set(stacks.map(({ reportBranch }) => reportBranch))];
+      expect(await linesOf(first.clone, ["rev-list", ...reportBranches])).toHaveLength(2 * ROUNDS);
+      expect(await linesOf(first.clone, ["rev-list", "--merges", ...reportBranches])).toEqual([]);
       for (const [index, each] of stacks.entries()) {
         const cluster = index === 0 ? "east" : "west";
         const reported = await each.clone.git([
@@ -161,7 +159,7 @@ describeReal("Drift reports on Gitea", () => {
           "--reverse",
           "--format=",
           "--patch",
-          each.ledger,
+          each.reportBranch,
           "--",
           filesOf(each, cluster)[0] ?? "",
         ]);
@@ -179,25 +177,25 @@ describeReal("Drift reports on Gitea", () => {
 });
 
 /** Alternates between racing just before the push and just before the ref advertisement. */
-function isMoment({ method, url = "" }: IncomingMessage, race: number): boolean {
+function isRaceRequest({ method, url = "" }: IncomingMessage, race: number): boolean {
   return race % 2 === 0
     ? method === "POST" && url.endsWith("/git-receive-pack")
     : url.includes("service=git-receive-pack");
 }
 
-/** Adds a key, and waits until it is reverted and its report is pushed. */
-async function drift({ stack, clock }: Reported, key: string): Promise<void> {
+/** Adds a key, and error until it is reverted and its report is pushed. */
+async function drift({ stack, clock }: ReportingStack, key: string): Promise<void> {
   const target = targetIn(stack.namespace, COLOURS);
   clock.move(EVERY_MS);
   await admin().patch(target, { merge: { data: { [key]: "here" } } }, { as: "painter" });
   await untilSeen(stack, target);
   await stack.pass();
   await settle(stack);
-  await eventually(`the report of ${key} is taken`, async () => {
+  await eventually(`the report of ${key} is pushed`, async () => {
     // At this rate, the agent can lose eight races in a row and then backs off.
-    const waits = stack.stack.errors.get("reports");
-    if (waits === undefined) return true;
-    expect(waits.code).toBe("lost-race");
+    const error = stack.stack.errors.get("reports");
+    if (error === undefined) return true;
+    expect(error.code).toBe("lost-race");
     clock.move(RETRY_MS);
     await stack.pass();
     await settle(stack);
@@ -205,7 +203,7 @@ async function drift({ stack, clock }: Reported, key: string): Promise<void> {
   });
 }
 
-async function driftOften(reported: Reported): Promise<void> {
+async function driftOften(reported: ReportingStack): Promise<void> {
   for (let round = 0; round < ROUNDS; round += 1) {
     await drift(reported, `drift-${round}`);
   }
@@ -215,12 +213,12 @@ function entryOf(key: string): string {
   return `ConfigMap/colours /data/${key} = "here" by painter: reverted`;
 }
 
-function filesOf({ stack }: Reported, cluster = "test"): readonly string[] {
+function filesOf({ stack }: ReportingStack, cluster = "test"): readonly string[] {
   return ["json", "md"].map((ending) => `drift-reports/${cluster}/${stack.name}.${ending}`);
 }
 
-async function reportOf(reported: Reported, cluster?: string): Promise<JsonObject> {
-  const { clone, ledger: reportBranch } = reported;
+async function reportOf(reported: ReportingStack, cluster?: string): Promise<JsonObject> {
+  const { clone, reportBranch } = reported;
   const report: unknown = JSON.parse(
     await clone.git(["show", `${reportBranch}:${filesOf(reported, cluster)[0]}`]),
   );

@@ -27,9 +27,9 @@ class Planted {
   readonly inGit: Needle[] = [];
 
   text(name: string, into = this.live): string {
-    const made = randomBytes(18).toString("hex");
-    into.push(...needlesOf(name, made));
-    return made;
+    const value = randomBytes(18).toString("hex");
+    into.push(...needlesOf(name, value));
+    return value;
   }
 }
 
@@ -46,7 +46,7 @@ describeReal("Secrets in the agent's output, with Gitea", () => {
       const { stack, repository } = opened;
       const clone = await openGiteaClone(gitea(), repository);
       const [page = 0, probes = 0] = await freePorts(2);
-      await clone.push("main", manifestFiles(...manifestsOf(planted)));
+      const tip = await clone.push("main", manifestFiles(...manifestsOf(planted)));
       await passes(stack, 3);
       planted.live.push(...needlesOf("the token", gitea().token));
       const folder = await mkdtemp(join(tmpdir(), "lockstep-leaks-"));
@@ -56,8 +56,11 @@ describeReal("Secrets in the agent's output, with Gitea", () => {
         ports: { page, probes },
       });
       await untilStatus(page, /"inSync":\s*(true|false)/);
-      await eventually("the first sync", async () => (await statusesOf(opened, clone)) !== "");
-      await disturb(stack.namespace, planted);
+      await eventually(
+        "the first sync",
+        async () => (await opened.person.statusesOf(repository, tip)).length > 0,
+      );
+      await causeDrift(stack.namespace, planted);
       const reportBranch = `lockstep/test/${stack.name}`;
       await eventually("all is reported", async () => {
         const text = await objectsOf(clone, [reportBranch, "--not", "main"]);
@@ -76,15 +79,15 @@ describeReal("Secrets in the agent's output, with Gitea", () => {
         ...(await atForge(opened, clone)),
         all: await objectsOf(clone, ["--all"]),
       };
-      const own = { ...reported, all: await objectsOf(clone, ["--all", "--not", "main"]) };
+      const withoutMain = { ...reported, all: await objectsOf(clone, ["--all", "--not", "main"]) };
 
       expect(reported.pulls).toContain("harmless");
       expect(reported.Events.includes("DriftReverted")).toBe(mode === "enforce");
       expect(reported.metrics).toContain("lockstep_");
       expect(reported.page).toContain("links");
-      for (const kind of KINDS) expect(own.all).toContain(`"class": "${kind}"`);
+      for (const kind of KINDS) expect(withoutMain.all).toContain(`"class": "${kind}"`);
       expect(findLeaks(planted.live, reported)).toEqual([]);
-      expect(findLeaks(planted.inGit, own)).toEqual([]);
+      expect(findLeaks(planted.inGit, withoutMain)).toEqual([]);
       // Shows that the search can find a leak.
       expect(findLeaks(planted.inGit, { all: reported.all })).not.toEqual([]);
     },
@@ -138,7 +141,7 @@ async function tokenAsUser(
 }
 
 /** Causes every class of drift: changed, added, removed, missing and co-owned. */
-async function disturb(namespace: string, planted: Planted): Promise<void> {
+async function causeDrift(namespace: string, planted: Planted): Promise<void> {
   const where = `--namespace=${namespace}`;
   async function patch(kind: string, name: string, body: JsonObject): Promise<void> {
     await runKubectl([
@@ -185,13 +188,13 @@ async function disturb(namespace: string, planted: Planted): Promise<void> {
 }
 
 async function fetchText(port: number, path: string): Promise<string> {
-  const answer = await request(`http://127.0.0.1:${port}${path}`);
-  return answer.body.text();
+  const response = await request(`http://127.0.0.1:${port}${path}`);
+  return response.body.text();
 }
 
 async function untilStatus(page: number, shape: RegExp): Promise<void> {
   await eventually(
-    "the status tells it",
+    "the status matches",
     async () => shape.test(await fetchText(page, "/status.json")),
     {
       timeoutMs: 40_000,
@@ -208,21 +211,21 @@ async function inCluster({
       admin().list({ apiVersion: "events.k8s.io/v1", kind: "Event", namespace: each }),
     ),
   );
-  const own = await admin().list({
+  const configMaps = await admin().list({
     apiVersion: "v1",
     kind: "ConfigMap",
     namespace: agentNamespace,
   });
-  return { Events: JSON.stringify(events), "parent ConfigMap": JSON.stringify(own) };
+  return { Events: JSON.stringify(events), "parent ConfigMap": JSON.stringify(configMaps) };
 }
 
 async function atForge(
   opened: GiteaStack,
   clone: GiteaClone,
 ): Promise<Record<"pulls" | "comments" | "labels" | "statuses" | "diff", string>> {
-  const { person: owner, repository } = opened;
+  const { person, repository } = opened;
   async function ask(path: string): Promise<string> {
-    return JSON.stringify(await owner.ask("GET", `/repos/${repository}${path}`));
+    return JSON.stringify(await person.ask("GET", `/repos/${repository}${path}`));
   }
   return {
     pulls: `${await ask("/pulls?state=all")} ${await ask("/pulls/1/files")}`,
@@ -233,13 +236,10 @@ async function atForge(
   };
 }
 
-async function statusesOf(
-  { person: owner, repository }: GiteaStack,
-  clone: GiteaClone,
-): Promise<string> {
+async function statusesOf({ person, repository }: GiteaStack, clone: GiteaClone): Promise<string> {
   const commits = (await clone.git(["rev-list", "--all"])).trim().split("\n");
   const reported = await Promise.all(
-    commits.map(async (each) => owner.statusesOf(repository, each)),
+    commits.map(async (each) => person.statusesOf(repository, each)),
   );
   return reported.flat().join("\n");
 }

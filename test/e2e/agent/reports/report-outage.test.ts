@@ -12,30 +12,31 @@ import { briefEntries } from "../../../support/git/report-branch-content.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
+import { IS_SOAK, suiteSize } from "../../../support/runner/soak.ts";
 import { passes } from "../../../support/stack/follow-stack.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
-const QUARTER_MS = 900_000;
+const QUARTER_HOUR_MS = 900_000;
 const RETRY_MS = 30_000;
 
 /**
- * One way in which Gitea rejects reports, and its repair. `said` lists the expected errors in the
+ * One way in which Gitea rejects reports, and its repair. `errors` lists the expected errors in the
  * status.
  */
 interface Fault {
   readonly fault: string;
   /** `pid` is the agent's, if it runs in its own process. */
-  readonly begin: (at: Outage, pid: number) => Promise<void>;
-  readonly end: (at: Outage) => Promise<void>;
-  readonly said: readonly string[];
+  readonly begin: (outage: Outage, pid: number) => Promise<void>;
+  readonly end: (outage: Outage) => Promise<void>;
+  readonly errors: readonly string[];
 }
 
 interface Outage extends GiteaStack {
-  readonly context: GiteaFixture;
-  readonly ledger: string;
+  readonly forge: GiteaFixture;
+  readonly reportBranch: string;
   /** Usable only while Gitea is running. */
   readonly clone: GiteaClone;
   readonly agent: Awaited<ReturnType<GiteaFixture["gitea"]["admin"]["makeUser"]>>;
@@ -43,38 +44,38 @@ interface Outage extends GiteaStack {
 
 const STOPPED: Fault = {
   fault: "Gitea is stopped",
-  begin: async ({ context }) => context.gitea.stopServer(),
-  end: async ({ context }) => context.gitea.startServer(),
-  said: ["report unreachable", "request unreachable", "source unreachable"],
+  begin: async ({ forge }) => forge.gitea.stopServer(),
+  end: async ({ forge }) => forge.gitea.startServer(),
+  errors: ["report unreachable", "request unreachable", "source unreachable"],
 };
 
 const FULL_DISK: Fault = {
   fault: "the disk of the agent is full",
   begin: async (_, pid) => limitFiles(pid, "0"),
   end: async () => undefined,
-  said: [],
+  errors: [],
 };
 
 const FAULTS: readonly Fault[] = [
   STOPPED,
   {
     fault: "the token is revoked",
-    begin: async ({ context, agent }) => context.gitea.admin.revokeTokens(agent),
+    begin: async ({ forge, agent }) => forge.gitea.admin.revokeTokens(agent),
     end: async (outage) =>
-      outage.setToken((await outage.context.gitea.admin.renewToken(outage.agent)).token),
-    said: ["report unauthorized", "request unauthorized", "source unauthorized"],
+      outage.setToken((await outage.forge.gitea.admin.renewToken(outage.agent)).token),
+    errors: ["report unauthorized", "request unauthorized", "source unauthorized"],
   },
   {
     fault: "the report branch is protected",
-    begin: async ({ person: owner, repository, ledger: reportBranch }) => {
+    begin: async ({ person, repository, reportBranch }) => {
       const rule = { rule_name: reportBranch, enable_push: false };
-      await owner.ask("POST", `/repos/${repository}/branch_protections`, rule);
+      await person.ask("POST", `/repos/${repository}/branch_protections`, rule);
     },
-    end: async ({ person: owner, repository, ledger: reportBranch }) => {
+    end: async ({ person, repository, reportBranch }) => {
       const name = encodeURIComponent(reportBranch);
-      await owner.ask("DELETE", `/repos/${repository}/branch_protections/${name}`);
+      await person.ask("DELETE", `/repos/${repository}/branch_protections/${name}`);
     },
-    said: ["report push-refused"],
+    errors: ["report push-refused"],
   },
 ];
 
@@ -90,12 +91,12 @@ describeReal("Report outages on Gitea", () => {
     await opened.person.ask("PUT", at, { permission: "write" });
     await opened.setToken(agent.token);
     const reportBranch = `lockstep/test/${opened.stack.name}`;
-    return { ...opened, context: gitea(), clone, agent, ledger: reportBranch };
+    return { ...opened, forge: gitea(), clone, agent, reportBranch };
   }
 
-  test.each(FAULTS)(
+  test.each(FAULTS.filter((fault) => IS_SOAK || fault !== STOPPED))(
     "$fault for an hour: drift is reverted, the status has the error, and the report and pull request arrive once",
-    async ({ begin, end, said }) => {
+    async ({ begin, end, errors }) => {
       const clock = movableClock();
       const outage = await open({ clock });
       const { stack } = outage;
@@ -104,59 +105,57 @@ describeReal("Report outages on Gitea", () => {
 
       await edit(outage, { sky: "grey" });
       for (let quarter = 0; quarter < 4; quarter += 1) {
-        clock.move(QUARTER_MS);
+        clock.move(QUARTER_HOUR_MS);
         await passSettled(outage);
       }
       await edit(outage, { sea: "green" });
       clock.move(RETRY_MS);
       const status = await passSettled(outage);
       expect(await dataOf(outage)).toEqual({ sky: "blue" });
-      expect(refusalsOf(status)).toEqual(said);
+      expect(refusalsOf(status)).toEqual(errors);
       await end(outage);
-      clock.move(QUARTER_MS);
+      clock.move(QUARTER_HOUR_MS);
       await passSettled(outage);
       const after = await passSettled(outage);
 
       expect(after).toMatchObject({ inSync: true, refusals: [] });
       expect(await reportedBy(outage)).toEqual(BOTH_ONCE);
-      clock.move(QUARTER_MS);
+      clock.move(QUARTER_HOUR_MS);
       await passSettled(outage);
       expect(await reportedBy(outage)).toEqual(BOTH_ONCE);
     },
   );
 
-  test("if the agent is killed while Gitea is down, the next agent reports once", async () => {
-    expect(await runWithKill(await open(), STOPPED)).toEqual(ONCE);
-  });
+  test.each(suiteSize({ sample: [FULL_DISK], soak: [FULL_DISK, ...FAULTS] }))(
+    "if the agent is killed while $fault, the next agent reports once",
+    async (fault) => {
+      expect(await runWithKill(await open(), fault)).toEqual(ONCE);
+    },
+  );
 
-  test("if the agent is killed with a revoked token, a protected branch or a full disk, the next agent reports once", async () => {
-    // They run concurrently, because each waits for the killed agent's Lease to expire.
-    const faults = [...FAULTS.filter((each) => each !== STOPPED), FULL_DISK];
-    const outages = await Promise.all(
-      faults.map(async (fault) => ({ fault, outage: await open() })),
-    );
-    const reported = await Promise.all(
-      outages.map(async ({ fault, outage }) => runWithKill(outage, fault)),
-    );
-    expect(reported).toEqual([ONCE, ONCE, ONCE]);
-  });
-
-  test("with a full disk the sync continues, and the same process reports once there is room", async () => {
-    const outage = await open();
-    const { stack, config } = outage;
-    const agent = await startAgent(stack, { lines: config });
-    await untilStatus(outage, '"inSync":true');
-    await limitFiles(agent.pid, "0");
-    await patch(outage, { sky: "grey" });
-    await eventually("it is reverted", async () => textAt(await dataOf(outage), "sky") === "blue");
-    await untilStatus(outage, "no-work-folder");
-    await limitFiles(agent.pid, "unlimited");
-    await eventually("the report is there", async () => (await commitsOf(outage)).length > 0, {
-      timeoutMs: 50_000,
-    });
-    await untilStatus(outage, '"pullRequest"');
-    expect(await reportedBy(outage)).toEqual(ONCE);
-  });
+  // This waits 30 seconds of real time for the retry.
+  test.runIf(IS_SOAK)(
+    "with a full disk the sync continues, and the same process reports once there is room",
+    async () => {
+      const outage = await open();
+      const { stack, config } = outage;
+      const agent = await startAgent(stack, { lines: config });
+      await untilStatus(outage, '"inSync":true');
+      await limitFiles(agent.pid, "0");
+      await patch(outage, { sky: "grey" });
+      await eventually(
+        "the drift is reverted",
+        async () => textAt(await dataOf(outage), "sky") === "blue",
+      );
+      await untilStatus(outage, "no-work-folder");
+      await limitFiles(agent.pid, "unlimited");
+      await eventually("the report is there", async () => (await commitsOf(outage)).length > 0, {
+        timeoutMs: 50_000,
+      });
+      await untilStatus(outage, '"pullRequest"');
+      expect(await reportedBy(outage)).toEqual(ONCE);
+    },
+  );
 });
 
 /** Reverts drift during the fault, kills the agent, ends the fault, and starts a new agent. */
@@ -166,11 +165,17 @@ async function runWithKill(outage: Outage, { begin, end }: Fault): Promise<reado
   await untilStatus(outage, '"inSync":true');
   await begin(outage, first.pid);
   await patch(outage, { sky: "grey" });
-  await eventually("it is reverted", async () => textAt(await dataOf(outage), "sky") === "blue");
+  await eventually(
+    "the drift is reverted",
+    async () => textAt(await dataOf(outage), "sky") === "blue",
+  );
   await untilState(outage, (data) => (textAt(data, "queue") ?? "").includes("/data/sky"));
   // The report is queued in the state ConfigMap before the push fails.
-  await eventually("it says so", () => first.said().includes("the drift report is queued: "));
+  await eventually("the failed push is logged", () =>
+    first.said().includes("the drift report is queued: "),
+  );
   await first.kill();
+  await releaseLease(stack);
   await end(outage);
 
   const second = await startAgent(stack, { lines: config });
@@ -182,6 +187,13 @@ async function runWithKill(outage: Outage, { begin, end }: Fault): Promise<reado
   );
   expect(second.said()).not.toContain("is queued");
   return reportedBy(outage);
+}
+
+/** Releases a killed agent's Lease, so that the next agent need not wait for it to expire. */
+async function releaseLease({ agentNamespace: namespace, name }: Outage["stack"]): Promise<void> {
+  const lease = { apiVersion: "coordination.k8s.io/v1", kind: "Lease", namespace };
+  const merge = { spec: { holderIdentity: null } };
+  await admin().patch({ ...lease, name: `lockstep-${name}` }, { merge }, { as: "test" });
 }
 
 /** Makes a kubectl edit, and runs a pass that finds it. */
@@ -231,7 +243,7 @@ async function untilState({ stack }: Outage, check: (data: JsonObject) => boolea
   const { agentNamespace: namespace, name } = stack;
   const parent = { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };
   await eventually(
-    "the state ConfigMap records it",
+    "the state ConfigMap passes the check",
     async () => {
       const data = (await admin().find(parent))?.["data"];
       return isJsonObject(data) && check(data);
@@ -240,7 +252,7 @@ async function untilState({ stack }: Outage, check: (data: JsonObject) => boolea
   );
 }
 
-async function commitsOf({ clone, ledger: reportBranch }: Outage): Promise<readonly string[]> {
+async function commitsOf({ clone, reportBranch }: Outage): Promise<readonly string[]> {
   const tip = await clone.git([
     "for-each-ref",
     "--format=%(objectname)",
@@ -252,7 +264,7 @@ async function commitsOf({ clone, ledger: reportBranch }: Outage): Promise<reado
 
 /** The number of report commits, the reported paths and the pull requests, one line each. */
 async function reportedBy(outage: Outage): Promise<readonly string[]> {
-  const { clone, ledger: reportBranch, stack } = outage;
+  const { clone, reportBranch, stack } = outage;
   const commits = await commitsOf(outage);
   const text = await clone.git(["show", `${reportBranch}:drift-reports/test/${stack.name}.json`]);
   const report: unknown = JSON.parse(text);

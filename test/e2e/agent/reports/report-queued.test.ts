@@ -24,8 +24,8 @@ interface Fault {
   readonly host: (typeof HOSTS)[number];
   readonly begin: (repository: HostedRepository) => Promise<void>;
   readonly end: (repository: HostedRepository) => Promise<void>;
-  /** The expected errors as `code: message`, without the URL and folder. */
-  readonly said: readonly string[];
+  /** The codes of the expected errors in the status. */
+  readonly errors: readonly string[];
 }
 
 const FAULTS: readonly Fault[] = [
@@ -41,7 +41,7 @@ const FAULTS: readonly Fault[] = [
       };
     },
     end: repairServer,
-    said: ["forbidden"],
+    errors: ["forbidden"],
   },
   {
     fault: "the server is down",
@@ -54,21 +54,21 @@ const FAULTS: readonly Fault[] = [
       };
     },
     end: repairServer,
-    said: ["unreachable", "unreachable"],
+    errors: ["unreachable", "unreachable"],
   },
   {
     fault: "a hook refuses the push",
     host: "an https server",
     begin: async (repository) => repository.refusePushes("no reports on Fridays"),
     end: async (repository) => repository.refusePushes(undefined),
-    said: ["push-refused"],
+    errors: ["push-refused"],
   },
   {
     fault: "the folder is gone",
     host: "a folder",
     begin: async ({ folder }) => rename(folder, `${folder}.away`),
     end: async ({ folder }) => rename(`${folder}.away`, folder),
-    said: ["not-found", "not-found"],
+    errors: ["not-found", "not-found"],
   },
 ];
 
@@ -79,7 +79,7 @@ async function repairServer({ server }: HostedRepository): Promise<void> {
 describeReal("A repository that rejects drift reports", () => {
   test.each(FAULTS)(
     "drift is reverted, the status has the error, and the report arrives in one commit after the repair ($fault)",
-    async ({ host, begin, end, said }) => {
+    async ({ host, begin, end, errors }) => {
       const repository = await hostRepository(host);
       const clock = movableClock();
       const { folder, source } = repository;
@@ -94,7 +94,7 @@ describeReal("A repository that rejects drift reports", () => {
       const status = await passSettled(stack);
 
       expect(await dataOf(stack)).toEqual({ sky: "blue" });
-      expect(status.refusals.map(({ id, code }) => `${id}${code}`).toSorted()).toEqual(said);
+      expect(status.refusals.map(({ id, code }) => `${id}${code}`).toSorted()).toEqual(errors);
       expect(status.refusals.map(({ message }) => message)).toContainEqual(
         expect.stringMatching(/^the drift report is queued: /),
       );

@@ -31,7 +31,7 @@ import { type MovableClock, movableClock } from "../../../support/time/movable-c
 const EVERY_MS = 5 * 60_000;
 const COLOURS = settings("colours", { sky: "blue" });
 
-interface Reported {
+interface ReportingStack {
   readonly stack: TestStack;
   readonly clock: MovableClock;
   readonly target: Target;
@@ -41,7 +41,7 @@ interface Reported {
 async function openReported(
   host: (typeof HOSTS)[number],
   options: TestStackOptions = {},
-): Promise<Reported> {
+): Promise<ReportingStack> {
   const { folder, source } = await hostRepository(host);
   const clock = movableClock();
   const stack = await openTestStack({ repository: folder, source, clock, ...options });
@@ -51,14 +51,18 @@ async function openReported(
 }
 
 /** Changes the ConfigMap as another manager, and runs a pass that sees the change. */
-async function paint({ stack, target }: Reported, data: JsonObject, as = "painter"): Promise<void> {
+async function paint(
+  { stack, target }: ReportingStack,
+  data: JsonObject,
+  as = "painter",
+): Promise<void> {
   await admin().patch(target, { merge: { data } }, { as });
   await untilSeen(stack, target);
   await stack.pass();
 }
 
 /** Runs passes without drift, and moves the clock far enough for the closing commit. */
-async function rest({ stack, clock, target }: Reported): Promise<void> {
+async function runUntilClosed({ stack, clock, target }: ReportingStack): Promise<void> {
   await untilSeen(stack, target);
   await passes(stack, 2);
   clock.move(EVERY_MS);
@@ -104,13 +108,13 @@ describeReal("The drift report in the repository", () => {
       expect(found.markdown).toContain("painter");
       expect(textAt(await admin().get(target), "data", "sky")).toBe("blue");
 
-      await rest(reported);
+      await runUntilClosed(reported);
 
       const closed = await readReportBranch(stack);
       expect(closed.commits).toEqual([...found.commits, expect.any(String)]);
       expect(closed.messages[1]).toMatch(`No drift of ${stack.name} on test`);
       expect(closed.report).toMatchObject({ drift: "none" });
-      await rest(reported);
+      await runUntilClosed(reported);
       expect((await readReportBranch(stack)).commits).toEqual(closed.commits);
     },
   );
@@ -157,7 +161,7 @@ describeReal("The drift report in the repository", () => {
     expect(first.commits).toHaveLength(1);
     expect(briefEntries(first.report)).toHaveLength(5);
 
-    await rest(reported);
+    await runUntilClosed(reported);
 
     const second = await readReportBranch(stack);
     expect(second.commits).toHaveLength(2);
