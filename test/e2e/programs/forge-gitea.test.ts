@@ -15,56 +15,56 @@ describe("behaviour of a real Gitea", () => {
   const gitea = useGitea({ pageSize: 3 });
 
   async function setUp(): Promise<{
-    readonly here: GiteaFixture;
+    readonly host: GiteaFixture;
     readonly repository: string;
     readonly forge: ForgePort;
   }> {
     const repository = await gitea().makeRepository();
     await gitea().push(repository, HEAD);
-    return { here: gitea(), repository, forge: gitea().open(repository) };
+    return { host: gitea(), repository, forge: gitea().open(repository) };
   }
 
   test("handles a base branch with a slash, and a deleted head branch", async () => {
-    const { here, repository, forge } = await setUp();
-    const { admin } = here.gitea;
-    await here.push(repository, "team/main");
-    const made = await forge.createPullRequest({ ...REQUEST, base: "team/main" });
-    await forge.closePullRequest(made.number);
+    const { host, repository, forge } = await setUp();
+    const { admin } = host.gitea;
+    await host.push(repository, "team/main");
+    const created = await forge.createPullRequest({ ...REQUEST, base: "team/main" });
+    await forge.closePullRequest(created.number);
     await admin.ask("DELETE", `/repos/${repository}/branches/${encodeURIComponent(HEAD)}`);
     expect(await forge.findPullRequest({ head: HEAD, base: "team/main" })).toEqual({
-      ...made,
+      ...created,
       state: "closed",
     });
     expect(await forge.findPullRequest(REQUEST)).toBeUndefined();
   });
 
   test("follows a renamed repository, also for writes", async () => {
-    const { here, repository, forge } = await setUp();
-    await here.gitea.admin.ask("PATCH", `/repos/${repository}`, { name: "moved" });
-    const made = await forge.createPullRequest(REQUEST);
-    expect(made.url).toContain("/moved/pulls/1");
-    expect(await forge.findPullRequest(REQUEST)).toEqual(made);
+    const { host, repository, forge } = await setUp();
+    await host.gitea.admin.ask("PATCH", `/repos/${repository}`, { name: "moved" });
+    const created = await forge.createPullRequest(REQUEST);
+    expect(created.url).toContain("/moved/pulls/1");
+    expect(await forge.findPullRequest(REQUEST)).toEqual(created);
   });
 
   test("finds labels on the second page, and creates none twice", async () => {
-    const { here, repository, forge } = await setUp();
-    const { admin } = here.gitea;
+    const { host, repository, forge } = await setUp();
+    const { admin } = host.gitea;
     for (let index = 0; index < 5; index += 1) {
       const label = { name: `label-${index}`, color: "#ffffff" };
       await admin.ask("POST", `/repos/${repository}/labels`, label);
     }
     await forge.createPullRequest(REQUEST);
     await forge.addLabels(1, ["label-4", "label-0"]);
-    expect(await here.labelsOf(repository, 1)).toEqual(["label-0", "label-4"]);
+    expect(await host.labelsOf(repository, 1)).toEqual(["label-0", "label-4"]);
     const last = await admin.ask("GET", `/repos/${repository}/labels?page=2`);
     expect(last).toHaveLength(2);
   });
 
   test("finds a closed pull request beyond the first page", async () => {
-    const { here, repository, forge } = await setUp();
-    const { admin } = here.gitea;
-    const made = await forge.createPullRequest(REQUEST);
-    await forge.closePullRequest(made.number);
+    const { host, repository, forge } = await setUp();
+    const { admin } = host.gitea;
+    const created = await forge.createPullRequest(REQUEST);
+    await forge.closePullRequest(created.number);
     for (let index = 0; index < 3; index += 1) {
       const branch = `other-${index}`;
       await admin.ask("POST", `/repos/${repository}/branches`, {
@@ -78,10 +78,10 @@ describe("behaviour of a real Gitea", () => {
   });
 
   test("a read-only token cannot write, and a token without access finds nothing", async () => {
-    const { here, repository } = await setUp();
-    const { admin } = here.gitea;
+    const { host, repository } = await setUp();
+    const { admin } = host.gitea;
     const reader = await admin.makeUser("reader", ["read:repository", "read:issue"]);
-    const port = here.open(repository, { surroundings: { token: reader.token } });
+    const port = host.open(repository, { surroundings: { token: reader.token } });
     expect(await port.findPullRequest(REQUEST)).toBeUndefined();
     expect(await errorOf(port.createPullRequest(REQUEST))).toMatch(
       /^forbidden: .*: the token lacks permission to open a pull request \(403: .+\): grant it read and write/,
@@ -91,34 +91,34 @@ describe("behaviour of a real Gitea", () => {
   });
 
   test("the report branch is pushed with the same token, and its commit gets a status", async () => {
-    const { here, repository, forge } = await setUp();
+    const { host, repository, forge } = await setUp();
     const git = await makeFolderFixture();
-    const reportBranch = git.openLedger(`${here.gitea.url}/${repository}.git`, {
-      token: here.token,
+    const reportBranch = git.openLedger(`${host.gitea.url}/${repository}.git`, {
+      token: host.token,
       clock: hurriedClock,
     });
     const commit = (await reportBranch.commit(change("# Drift"))) ?? "";
     await git.close();
-    expect(await here.gitea.admin.tipOf(repository, encodeURIComponent(BRANCH))).toBe(commit);
+    expect(await host.gitea.admin.tipOf(repository, encodeURIComponent(BRANCH))).toBe(commit);
     await forge.setCommitStatus(commit, STATUS);
-    expect(await here.statusesOf(repository, commit)).toEqual(["c success d"]);
+    expect(await host.statusesOf(repository, commit)).toEqual(["c success d"]);
   });
 
   test("Gitea responds with 500 for a missing commit or issue, which counts as unreachable", async () => {
     const { forge } = await setUp();
     const refused = [forge.setCommitStatus("0".repeat(40), STATUS), forge.comment(77, "x")];
-    const told = await Promise.all(refused.map(errorOf));
-    expect(told.map((each) => each.split(":")[0])).toEqual(["unreachable", "unreachable"]);
+    const errors = await Promise.all(refused.map(errorOf));
+    expect(errors.map((each) => each.split(":")[0])).toEqual(["unreachable", "unreachable"]);
   });
 
   test("a forge that is down is unreachable, and reached again when it is back", async () => {
-    const { here, forge } = await setUp();
+    const { host, forge } = await setUp();
     await forge.findPullRequest(REQUEST);
-    await here.gitea.stopServer();
+    await host.gitea.stopServer();
     expect(await errorOf(forge.findPullRequest(REQUEST))).toBe(
-      `unreachable: ${here.gitea.api}: cannot be reached (ECONNREFUSED)`,
+      `unreachable: ${host.gitea.api}: cannot be reached (ECONNREFUSED)`,
     );
-    await here.gitea.startServer();
+    await host.gitea.startServer();
     expect(await forge.findPullRequest(REQUEST)).toBeUndefined();
   });
 });

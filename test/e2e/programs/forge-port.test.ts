@@ -39,26 +39,26 @@ describe.each([
   });
 
   async function setUp(): Promise<{
-    readonly here: ForgeFixture;
+    readonly host: ForgeFixture;
     readonly repository: string;
     readonly forge: ReturnType<ForgeFixture["open"]>;
     readonly commit: string;
   }> {
-    if (fixture === undefined) throw new Error("no world");
+    if (fixture === undefined) throw new Error("the forge did not start");
     const repository = await fixture.makeRepository();
     const commit = await fixture.push(repository, HEAD);
-    return { here: fixture, repository, forge: fixture.open(repository), commit };
+    return { host: fixture, repository, forge: fixture.open(repository), commit };
   }
 
   test("is found once it is opened, with its head commit and URL", async () => {
-    const { here, repository, forge, commit } = await setUp();
+    const { host, repository, forge, commit } = await setUp();
     expect(await forge.findPullRequest(request())).toBeUndefined();
-    const made = await forge.createPullRequest(request());
-    expect(brief(made)).toBe("1 open Adopt 2 changes: as *found*");
-    expect(made.headCommit).toBe(commit);
-    expect(made.url).toMatch(new RegExp(`^https?://.*${repository}/.*/1$`));
-    expect(await forge.findPullRequest(request())).toEqual(made);
-    const next = await here.push(repository, HEAD);
+    const created = await forge.createPullRequest(request());
+    expect(brief(created)).toBe("1 open Adopt 2 changes: as *found*");
+    expect(created.headCommit).toBe(commit);
+    expect(created.url).toMatch(new RegExp(`^https?://.*${repository}/.*/1$`));
+    expect(await forge.findPullRequest(request())).toEqual(created);
+    const next = await host.push(repository, HEAD);
     expect((await forge.findPullRequest(request()))?.headCommit).toBe(next);
     expect(await forge.findPullRequest({ head: HEAD, base: "other" })).toMatchObject({
       number: 1,
@@ -68,12 +68,12 @@ describe.each([
   });
 
   test("is still found after its base is changed, and by its number after it is closed", async () => {
-    const { here, repository, forge } = await setUp();
+    const { host, repository, forge } = await setUp();
     const { number } = await forge.createPullRequest(request());
-    await here.push(repository, "release");
-    await here.retarget(repository, number, "release");
-    const pointed = { number, state: "open", base: "release" };
-    expect(await forge.findPullRequest(request())).toMatchObject(pointed);
+    await host.push(repository, "release");
+    await host.retarget(repository, number, "release");
+    const retargeted = { number, state: "open", base: "release" };
+    expect(await forge.findPullRequest(request())).toMatchObject(retargeted);
     const other = await forge.createPullRequest(request());
     expect(await forge.findPullRequest(request())).toMatchObject({ base: "main", state: "open" });
     await forge.closePullRequest(number);
@@ -82,30 +82,30 @@ describe.each([
     const base = "nothing";
     expect(await forge.findPullRequest({ head: HEAD, base })).toBeUndefined();
     expect(await forge.findPullRequest({ head: HEAD, base, known: number })).toMatchObject({
-      ...pointed,
+      ...retargeted,
       state: "closed",
     });
     expect(await forge.findPullRequest({ head: "x", base, known: number })).toBeUndefined();
   });
 
   test("that was opened concurrently is returned unchanged", async () => {
-    const { here, repository, forge } = await setUp();
-    const first = await here.open(repository).createPullRequest({ ...request(), title: "By hand" });
+    const { host, repository, forge } = await setUp();
+    const first = await host.open(repository).createPullRequest({ ...request(), title: "By hand" });
     const second = await forge.createPullRequest(request());
     expect(second).toEqual(first);
   });
 
   test("gets existing and new labels in addition to its own", async () => {
-    const { here, repository, forge } = await setUp();
+    const { host, repository, forge } = await setUp();
     await forge.createPullRequest(request());
     await forge.addLabels(1, ["drift", "kind: report"]);
-    expect(await here.labelsOf(repository, 1)).toEqual(["drift", "kind: report"]);
+    expect(await host.labelsOf(repository, 1)).toEqual(["drift", "kind: report"]);
     await forge.addLabels(1, ["drift", "🚦"]);
-    expect(await here.labelsOf(repository, 1)).toEqual(["drift", "kind: report", "🚦"]);
+    expect(await host.labelsOf(repository, 1)).toEqual(["drift", "kind: report", "🚦"]);
   });
 
   test("is changed and commented on", async () => {
-    const { here, repository, forge } = await setUp();
+    const { host, repository, forge } = await setUp();
     await forge.createPullRequest(request());
     await forge.updatePullRequest(1, { title: "Adopt 3 changes", body: "ünï <!-- x -->" });
     expect(brief(await forge.findPullRequest(request()))).toBe(
@@ -115,7 +115,7 @@ describe.each([
     expect(brief(await forge.findPullRequest(request()))).toBe("1 open Adopt 3 changes: ");
     await forge.comment(1, "one");
     await forge.comment(1, "two\n<!-- marker -->");
-    expect(await here.commentsOf(repository, 1)).toEqual(["one", "two\n<!-- marker -->"]);
+    expect(await host.commentsOf(repository, 1)).toEqual(["one", "two\n<!-- marker -->"]);
   });
 
   test("stays closed, and the next one gets a new number", async () => {
@@ -133,9 +133,9 @@ describe.each([
   });
 
   test("that was merged is reported as merged, and closing it changes nothing", async () => {
-    const { here, repository, forge } = await setUp();
+    const { host, repository, forge } = await setUp();
     await forge.createPullRequest(request());
-    await here.merge(repository, 1);
+    await host.merge(repository, 1);
     expect(brief(await forge.findPullRequest(request()))).toBe(
       "1 merged Adopt 2 changes: as *found*",
     );
@@ -144,12 +144,12 @@ describe.each([
   });
 
   test("of a fork's branch with the same name is not ours", async () => {
-    const { here, repository, forge } = await setUp();
-    await here.openFromFork(repository, HEAD);
+    const { host, repository, forge } = await setUp();
+    await host.openFromFork(repository, HEAD);
     expect(await forge.findPullRequest(request())).toBeUndefined();
-    const made = await forge.createPullRequest(request());
-    expect(made.title).toBe("Adopt 2 changes");
-    expect((await forge.findPullRequest(request()))?.number).toBe(made.number);
+    const created = await forge.createPullRequest(request());
+    expect(created.title).toBe("Adopt 2 changes");
+    expect((await forge.findPullRequest(request()))?.number).toBe(created.number);
   });
 
   test("a file's URL is below the repository's, with each path segment escaped", async () => {
@@ -177,7 +177,7 @@ describe.each([
   });
 
   test("the newest commit status of a context counts, and repeating one is not an error", async () => {
-    const { here, repository, forge, commit } = await setUp();
+    const { host, repository, forge, commit } = await setUp();
     const context = "lockstep/demo/shop";
     const pending = { context, state: "pending", description: "holds tier 2" } as const;
     await forge.setCommitStatus(commit, pending);
@@ -186,13 +186,13 @@ describe.each([
     const url = "https://lockstep.example/";
     const failure = { context, state: "failure", description: "no such kind", url } as const;
     await forge.setCommitStatus(commit, failure);
-    const statuses = await here.statusesOf(repository, commit);
+    const statuses = await host.statusesOf(repository, commit);
     expect(statuses[0]).toBe(`${context} ${name === "GitLab" ? "failed" : "failure"} no such kind`);
     expect(statuses.some((each) => each === `${context} success in sync`)).toBe(true);
   });
 
   test("texts up to the limits are accepted, and longer ones are not sent", async () => {
-    const { here, repository, forge, commit } = await setUp();
+    const { host, repository, forge, commit } = await setUp();
     const { title, body, description } = forge.limits;
     const long = {
       title: "t".repeat(title),
@@ -219,13 +219,13 @@ describe.each([
       refused.map(async (work) => (await errorOf(work)).split(":")[0]),
     );
     expect(codes).toEqual(["too-large", "too-large", "too-large", "too-large"]);
-    expect(await here.commentsOf(repository, 1)).toEqual([]);
+    expect(await host.commentsOf(repository, 1)).toEqual([]);
   });
 
   test("API errors have codes", async () => {
-    const { here, repository, forge } = await setUp();
-    const lost = here.open(`${repository}-lost`);
-    const stranger = here.open(repository, { surroundings: { token: "0123456789abcdef" } });
+    const { host, repository, forge } = await setUp();
+    const lost = host.open(`${repository}-lost`);
+    const stranger = host.open(repository, { surroundings: { token: "0123456789abcdef" } });
     const codes = await Promise.all(
       [
         stranger.findPullRequest(request()),

@@ -16,16 +16,21 @@ const folder = await mkdtemp(join(tmpdir(), "lockstep-package-"));
 const listed = await git(ROOT, ["ls-files", "-z", "--cached", "--others", "--exclude-standard"]);
 const sources = listed.split("\0").filter((path) => path !== "" && existsSync(join(ROOT, path)));
 
+/** An install from Git also installs every development dependency and builds, so only the soak run has one. */
+const INSTALLS = IS_SOAK ? ["tarball", "git"] : ["tarball"];
+
 beforeAll(async () => {
   const clone = join(folder, "clone");
-  for (const path of sources) await cp(join(ROOT, path), join(clone, path));
-  await git(clone, ["init", "--quiet"]);
-  await git(clone, ["add", "."]);
-  await git(clone, ["commit", "--quiet", "--message=Snapshot"]);
+  await Promise.all(sources.map(async (path) => cp(join(ROOT, path), join(clone, path))));
+  if (IS_SOAK) {
+    await git(clone, ["init", "--quiet"]);
+    await git(clone, ["add", "."]);
+    await git(clone, ["commit", "--quiet", "--message=Snapshot"]);
+  }
   await symlink(join(ROOT, "node_modules"), join(clone, "node_modules"));
   const { stdout } = await exec("npm", ["pack", "--silent", "--offline"], { cwd: clone });
   await install("tarball", join(clone, stdout.trim()));
-  await install("git", `git+file://${clone}`);
+  if (IS_SOAK) await install("git", `git+file://${clone}`);
   await rm(clone, { recursive: true });
 }, 230_000);
 afterAll(async () => rm(folder, { recursive: true, force: true }));
@@ -47,12 +52,13 @@ async function installedFiles(name: string): Promise<string[]> {
     .filter((path) => !path.startsWith("node_modules/"));
 }
 
-test.each(["tarball", "git"])(
+test.each(INSTALLS)(
   "the %s install holds the program and its data, but no source or test",
   async (name) => {
     const files = await installedFiles(name);
     const data = sources.filter(
-      (path) => /^(src|simulator\/src|charts)\//.test(path) && !/\.(ts|md)$/.test(path),
+      (path) =>
+        /^(src|simulator\/src|charts|manifests-example)\//.test(path) && !/\.(ts|md)$/.test(path),
     );
     const needed = [...data, "dist/web/page/page.js", "dist/THIRD-PARTY-LICENSES.txt"];
     expect(needed.filter((path) => !files.includes(path))).toEqual([]);
@@ -78,7 +84,7 @@ async function runInstalled(name: string, node: NodeVersion, cwd: string, args: 
   return exec(lockstep, args, { cwd, env: { PATH }, timeout: 110_000 });
 }
 
-test.concurrent.each([["tarball", "current"] as const, ...OTHER_NODES])(
+test.runIf(IS_SOAK).concurrent.each([["tarball", "current"] as const, ...OTHER_NODES])(
   "the %s install runs the demo (Node: %s)",
   async (name, node) => {
     const cwd = await mkdtemp(join(folder, "work-"));
@@ -89,11 +95,7 @@ test.concurrent.each([["tarball", "current"] as const, ...OTHER_NODES])(
   120_000,
 );
 
-test.concurrent.each([
-  ["tarball", "current"] as const,
-  ["git", "current"] as const,
-  ...OTHER_NODES,
-])(
+test.concurrent.each([...INSTALLS.map((name) => [name, "current"] as const), ...OTHER_NODES])(
   "the %s install syncs a stack (Node: %s)",
   async (name, node) => {
     const cwd = await mkdtemp(join(folder, "work-"));

@@ -48,39 +48,36 @@ describe("a signed commit", () => {
     [["-t", "rsa", "-b", "2048", "-m", "PKCS8"]],
     [["-t", "rsa", "-b", "2048", "-m", "PEM"]],
     [["-t", "ecdsa", "-b", "256", "-m", "PKCS8"]],
-  ])(
-    "ssh-keygen %s: Git verifies the signature on the report branch, locally and over HTTPS",
-    async (options) => {
-      const key = await makeSshKey(folder, options);
-      const sign = openCommitSigner(key.path);
-      const { folder: repository, url } = await fixture.makeRepository();
-      const ledgers = [
-        {
-          branch: "here",
-          ledger: openReportBranch(
-            sourceOf(repository),
-            { branch: "here", committer: COMMITTER, sign },
-            surroundings(),
-          ),
-        },
-        {
-          branch: "there",
-          ledger: openReportBranch(
-            sourceOf(url),
-            { branch: "there", committer: COMMITTER, sign },
-            surroundings(),
-          ),
-        },
-      ];
-      for (const { branch, ledger: reportBranch } of ledgers) {
-        for (const text of ["1", "2"]) {
-          const commit = (await reportBranch.commit(change(text))) ?? "";
-          expect(await verifyCommit(repository, commit, key)).toBe("G lockstep@demo");
-          expect((await git(repository, ["rev-parse", branch])).trim()).toBe(commit);
-        }
-        await reportBranch.close();
+  ])("is verified by Git, with a key from ssh-keygen %s", async (options) => {
+    const key = await makeSshKey(folder, options);
+    const { folder: repository } = await fixture.makeRepository();
+    const reportBranch = openReportBranch(
+      sourceOf(repository),
+      { branch: BRANCH, committer: COMMITTER, sign: openCommitSigner(key.path) },
+      surroundings(),
+    );
+    await reportBranch.commit(change("1"));
+    await reportBranch.close();
+    expect(await verifyCommit(repository, BRANCH, key)).toBe("G lockstep@demo");
+  });
+
+  test.each(["folder", "url"] as const)(
+    "is verified by Git with and without a parent, when pushed to a %s",
+    async (address) => {
+      const key = await makeSshKey(await mkdtemp(join(folder, "key-")), ["-t", "ed25519"]);
+      const repository = await fixture.makeRepository();
+      const reportBranch = openReportBranch(
+        sourceOf(repository[address]),
+        { branch: BRANCH, committer: COMMITTER, sign: openCommitSigner(key.path) },
+        surroundings(),
+      );
+      for (const text of ["1", "2"]) {
+        const commit = (await reportBranch.commit(change(text))) ?? "";
+        expect(await verifyCommit(repository.folder, commit, key)).toBe("G lockstep@demo");
+        expect((await git(repository.folder, ["rev-parse", BRANCH])).trim()).toBe(commit);
       }
-      await git(repository, ["fsck", "--strict"]);
+      await reportBranch.close();
+      await git(repository.folder, ["fsck", "--strict"]);
     },
   );
 

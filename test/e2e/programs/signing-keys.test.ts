@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openCommitSigner } from "../../../src/adapters/git/signing/commit-signer.ts";
 import { makeSshKey } from "../../support/git/make-ssh-key.ts";
 import { errorOf } from "../../support/git/source-texts.ts";
+import { suiteSize } from "../../support/runner/soak.ts";
 
 let folder: string;
 beforeAll(async () => {
@@ -16,16 +17,18 @@ afterAll(async () => {
 });
 
 async function refusal(path: string): Promise<string> {
-  const words = await errorOf(openCommitSigner(path)("x"));
-  return words.replace(`the signing key ${path} `, "… ");
+  const message = await errorOf(openCommitSigner(path)("x"));
+  return message.replace(`the signing key ${path} `, "… ");
 }
 
 describe("a key that cannot sign", () => {
   test("with a passphrase, in each form", async () => {
     const keys = [
       await makeSshKey(folder, ["-t", "ed25519", "-a", "2"], { passphrase: "hunter2" }),
-      await makeSshKey(folder, ["-t", "rsa", "-m", "PKCS8"], { passphrase: "hunter2" }),
-      await makeSshKey(folder, ["-t", "rsa", "-m", "PEM"], { passphrase: "hunter2" }),
+      await makeSshKey(folder, ["-t", "rsa", "-b", "1024", "-m", "PKCS8"], {
+        passphrase: "hunter2",
+      }),
+      await makeSshKey(folder, ["-t", "rsa", "-b", "1024", "-m", "PEM"], { passphrase: "hunter2" }),
     ];
     expect(new Set(await Promise.all(keys.map(async ({ path }) => refusal(path))))).toEqual(
       new Set([
@@ -41,8 +44,9 @@ describe("a key that cannot sign", () => {
       pem,
       generateKeyPairSync("ed25519").publicKey.export({ type: "spki", format: "pem" }),
     );
-    const words = "no-signature: … is a public key: set reports.signingKeyFile to the private key";
-    expect([await refusal(`${path}.pub`), await refusal(pem)]).toEqual([words, words]);
+    const message =
+      "no-signature: … is a public key: set reports.signingKeyFile to the private key";
+    expect([await refusal(`${path}.pub`), await refusal(pem)]).toEqual([message, message]);
   });
 
   test("of another type", async () => {
@@ -64,32 +68,33 @@ describe("a key that cannot sign", () => {
       "-----BEGIN OPENSSH PRIVATE KEY-----\nAAAA\n-----END OPENSSH PRIVATE KEY-----\n",
       "is corrupt",
     ],
-  ])("%s", async (what, text, words) => {
+  ])("%s", async (what, text, message) => {
     const path = join(folder, what);
     await writeFile(path, text);
-    expect(await refusal(path)).toContain(`no-signature: … ${words}`);
+    expect(await refusal(path)).toContain(`no-signature: … ${message}`);
   });
 
   test("that is truncated or altered gives an error or a signature, never an internal error", async () => {
     const { path } = await makeSshKey(folder, ["-t", "ecdsa", "-b", "384", "-a", "4"]);
-    const [first = "", ...rest] = (await readFile(path, "utf8")).trim().split("\n");
-    const bytes = Buffer.from(rest.slice(0, -1).join(""), "base64");
-    const said = new Set<string>();
-    for (let at = 0; at < bytes.length; at += 1) {
-      const cut = bytes.subarray(0, at);
+    const [first = "", ...lines] = (await readFile(path, "utf8")).trim().split("\n");
+    const bytes = Buffer.from(lines.slice(0, -1).join(""), "base64");
+    const stride = suiteSize({ sample: 5, soak: 1 });
+    const outcomes = new Set<string>();
+    for (let offset = 0; offset < bytes.length; offset += stride) {
+      const cut = bytes.subarray(0, offset);
       const changed = Buffer.from(bytes);
-      changed[at] = (changed[at] ?? 0) ^ 0x80;
+      changed[offset] = (changed[offset] ?? 0) ^ 0x80;
       for (const each of [cut, changed]) {
-        const text = [first, each.toString("base64"), rest.at(-1), ""].join("\n");
+        const text = [first, each.toString("base64"), lines.at(-1), ""].join("\n");
         await writeFile(`${path}-changed`, text);
         const outcome = await openCommitSigner(`${path}-changed`)("x").then(
           () => "signed",
           (error: unknown) => (error instanceof Error ? error.name : "thrown"),
         );
-        said.add(outcome);
+        outcomes.add(outcome);
       }
     }
-    expect(said).toEqual(new Set(["SourceError", "signed"]));
+    expect(outcomes).toEqual(new Set(["SourceError", "signed"]));
   });
 
   test("that is missing or is a folder is reported, and works once it exists", async () => {
