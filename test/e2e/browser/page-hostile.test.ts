@@ -19,13 +19,12 @@ describe("names and values that look like markup", () => {
     ["as an update brings them", emptyPage()],
     ["as an update brings them in place of others", inSyncPage()],
   ])("%s: they run no script, and hide or reverse no text", async (_, first) => {
-    const seen = await openPage(browser, first, { viewport: PHONE });
-    seen.show(hostilePage());
-    await expect.poll(async () => seen.page.locator(".stack").count()).toBe(8);
-    for (const summary of await seen.page.locator("summary").all()) {
-      await summary.click();
-    }
-    expect(await seen.page.evaluate(FOUND)).toEqual({
+    const tab = await openPage(browser, first);
+    await tab.page.setViewportSize(PHONE);
+    tab.show(hostilePage());
+    await expect.poll(async () => tab.page.locator(".stack").count()).toBe(8);
+    await tab.page.evaluate(OPEN_ALL);
+    expect(await tab.page.evaluate(FINDINGS)).toEqual({
       hacked: "undefined",
       foreignElements: 0,
       handlers: 0,
@@ -33,25 +32,27 @@ describe("names and values that look like markup", () => {
       hiddenCharacters: false,
       overflow: 0,
     });
-    expect(seen.complaints).toEqual([]);
-    await seen.close();
+    expect(tab.complaints).toEqual([]);
+    await tab.close();
   });
 
   test("an injected script does not run", async () => {
-    const seen = await openPage(browser, inSyncPage());
-    await seen.page.evaluate(`
+    const tab = await openPage(browser, inSyncPage());
+    await tab.page.evaluate(`
       const script = document.createElement("script");
       try { script.textContent = "window.hacked = 1"; document.body.append(script) } catch {}
       const image = document.createElement("img");
       try { image.setAttribute("onerror", "window.hacked = 1"); image.src = "data:,"; document.body.append(image) } catch {}
       new Promise((resolve) => setTimeout(resolve, 200))`);
-    expect(await seen.page.evaluate("typeof window.hacked")).toBe("undefined");
-    expect(seen.complaints.join("\n")).toMatch(/requires 'TrustedScript'/);
-    await seen.close();
+    expect(await tab.page.evaluate("typeof window.hacked")).toBe("undefined");
+    expect(tab.complaints.join("\n")).toMatch(/requires 'TrustedScript'/);
+    await tab.close();
   });
 });
 
-const FOUND = `({
+const OPEN_ALL = `for (const summary of document.querySelectorAll("summary")) summary.click()`;
+
+const FINDINGS = `({
   hacked: typeof window.hacked,
   foreignElements: document.querySelectorAll("main :is(img, script, iframe, style)").length,
   handlers: [...document.querySelectorAll("*")].filter((each) => each.getAttributeNames().some((name) => name.startsWith("on"))).length,

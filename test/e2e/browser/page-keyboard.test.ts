@@ -14,15 +14,15 @@ describe("the page by keyboard", () => {
   });
 
   test("the focus visits every control once, from left to right, and is always visible", async () => {
-    const seen = await openPage(browser, heldPage());
-    const walked: string[] = [];
+    const tab = await openPage(browser, heldPage());
+    const visited: string[] = [];
     for (let step = 0; step < 30; step += 1) {
-      await seen.page.keyboard.press("Tab");
-      const focused = String(await seen.page.evaluate(FOCUSED));
-      walked.push(focused);
+      await tab.page.keyboard.press("Tab");
+      const focused = String(await tab.page.evaluate(FOCUSED));
+      visited.push(focused);
       if (focused.startsWith("status.json")) break;
     }
-    expect(walked).toEqual([
+    expect(visited).toEqual([
       "Skip to the stacks",
       "Stalled 0",
       "Held 4",
@@ -47,12 +47,12 @@ describe("the page by keyboard", () => {
       "3 objects",
       "status.json",
     ]);
-    await seen.close();
+    await tab.close();
   });
 
   test("the keyboard opens an object, follows its dependencies, and hides ready objects", async () => {
-    const seen = await openPage(browser, heldPage());
-    const { page } = seen;
+    const tab = await openPage(browser, heldPage());
+    const { page } = tab;
     await page.keyboard.press("Tab");
     await page.keyboard.press("Enter");
     expect(await page.evaluate("document.activeElement.id")).toBe("main");
@@ -76,15 +76,15 @@ describe("the page by keyboard", () => {
     expect(await page.locator(".card:target").isVisible()).toBe(true);
     await page.locator("summary", { hasText: "Kibana in elastic" }).focus();
     expect(await findViolations(page)).toEqual([]);
-    await seen.close();
+    await tab.close();
   });
 
   test("every state is still readable with forced colours and reduced motion", async () => {
-    const seen = await openPage(browser, heldPage(), {
+    const tab = await openPage(browser, heldPage(), {
       forcedColors: "active",
       reducedMotion: "reduce",
     });
-    expect(await seen.page.locator(".card-phase").allInnerTexts()).toEqual([
+    expect(await tab.page.locator(".card-phase").allInnerTexts()).toEqual([
       "Ready",
       "Ready",
       "Ready",
@@ -94,12 +94,12 @@ describe("the page by keyboard", () => {
       "Held",
       "Pending",
     ]);
-    expect(await seen.page.evaluate("document.getAnimations().length")).toBe(0);
+    expect(await tab.page.evaluate("document.getAnimations().length")).toBe(0);
     expect(
-      await seen.page.evaluate("getComputedStyle(document.documentElement).scrollBehavior"),
+      await tab.page.evaluate("getComputedStyle(document.documentElement).scrollBehavior"),
     ).toBe("auto");
-    expect(await findViolations(seen.page)).toEqual([]);
-    await seen.close();
+    expect(await findViolations(tab.page)).toEqual([]);
+    await tab.close();
   });
 });
 
@@ -119,6 +119,6 @@ const FOCUSED = `(() => {
   const outlined = focused.closest(".switch") ?? focused;
   const { outlineStyle, outlineWidth } = getComputedStyle(outlined);
   const box = outlined.getBoundingClientRect();
-  const isSeen = outlineStyle !== "none" && parseFloat(outlineWidth) >= 2 && box.width > 0 && box.top >= 0 && box.bottom <= innerHeight + 1;
-  return isSeen ? text : text + " (focus not to be seen)";
+  const isVisible = outlineStyle !== "none" && parseFloat(outlineWidth) >= 2 && box.width > 0 && box.top >= 0 && box.bottom <= innerHeight + 1;
+  return isVisible ? text : text + " (focus not visible)";
 })()`;

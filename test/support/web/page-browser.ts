@@ -26,9 +26,24 @@ export interface OpenPage {
 export const DESKTOP = { width: 1440, height: 900 } as const;
 export const PHONE = { width: 360, height: 780 } as const;
 
-/** The sandbox of Chromium needs rights that a container does not have. */
+/** Starts Chromium without its sandbox, which needs rights that a container lacks, and without the costly emulated GPU. */
 export async function launchChromium(): Promise<Browser> {
-  return chromium.launch({ executablePath: programPath("chromium"), args: ["--no-sandbox"] });
+  return chromium.launch({
+    executablePath: programPath("chromium"),
+    args: ["--no-sandbox", "--disable-gpu", "--disable-software-rasterizer"],
+  });
+}
+
+/** A tab that an earlier test has finished with. A new tab starts a renderer process, which costs more than most tests. */
+const idleTabs = new WeakMap<Browser, Page>();
+
+async function takeIdleTab(browser: Browser): Promise<Page | undefined> {
+  const page = idleTabs.get(browser);
+  idleTabs.delete(browser);
+  await page?.setViewportSize(DESKTOP);
+  await page?.emulateMedia({ colorScheme: "light", reducedMotion: "no-preference" });
+  await page?.mouse.move(0, 0);
+  return page;
 }
 
 /** Opens the page and waits until its script follows the events (without scripts: until it is loaded). */
@@ -39,8 +54,10 @@ export async function openPage(
 ): Promise<OpenPage> {
   const { timing = { coalesceMs: 20 }, ...contextOptions } = options;
   const served = await servePage(document, timing);
-  const context = await browser.newContext({ viewport: DESKTOP, ...contextOptions });
-  const page = await context.newPage();
+  const isReusable = Object.keys(contextOptions).length === 0;
+  const page =
+    (isReusable ? await takeIdleTab(browser) : undefined) ??
+    (await browser.newPage({ viewport: DESKTOP, ...contextOptions }));
   const complaints: string[] = [];
   page.on("console", (message) => {
     if (["error", "warning"].includes(message.type())) complaints.push(message.text());
@@ -57,7 +74,12 @@ export async function openPage(
     complaints,
     ...served,
     async close() {
-      await context.close();
+      if (isReusable) {
+        await page.goto("about:blank");
+        idleTabs.set(browser, page);
+      } else {
+        await page.close();
+      }
       await served.stopServer();
     },
   };
