@@ -93,7 +93,7 @@ test("an adopt edit writes exactly the live value, and touches no other line", (
       const shown = after.split(/\r?\n/).filter((line) => /^\s*#/.test(line));
       expect(shown).toEqual(expect.arrayContaining([...kept]));
     }),
-    { ...runs(300, { sample: 100 }), endOnFailure: true },
+    { ...runs(300, { sample: 60 }), endOnFailure: true },
   );
   const all = [...told.values()].reduce((sum, count) => sum + count, 0);
   expect((told.get("edited") ?? 0) / all).toBeGreaterThan(0.75);
@@ -121,7 +121,7 @@ test("with several edits of one file, exactly those reported as edited are made"
       expect(documentsOf(plan.files.get(FILE) ?? text)).toEqual(expected);
       expect(plan.edited.length + plan.refused.length).toBe(drifts.length);
     }),
-    { ...runs(150, { sample: 50 }), endOnFailure: true },
+    { ...runs(150, { sample: 30 }), endOnFailure: true },
   );
 });
 

@@ -11,6 +11,7 @@ import type { Edge, Graph } from "../../src/core/rollout/graph/model/edge.ts";
 import { findComponents } from "../../src/core/rollout/graph/order/components.ts";
 import { graphOf, idFrom, manifest } from "../support/plan/graph-builders.ts";
 import { runs } from "../support/runner/property-runs.ts";
+import { suiteSize } from "../support/runner/soak.ts";
 
 const NAMES = ["a", "b", "c", "d", "e", "f", "g", "h"];
 const SUFFIXES = ["", "@exists", "@ready", "@lockstep", "@none", "@>=1 <2"];
@@ -193,8 +194,8 @@ describe("bounds", () => {
     expect(findComponents(ring)).toHaveLength(1);
   });
 
-  test("10,000 objects in one namespace, with budgets, references and annotations, are built", () => {
-    const count = 2_500;
+  test("builds the graph of thousands of objects with budgets, references and annotations", () => {
+    const count = suiteSize({ sample: 500, soak: 2_500 });
     const written = Array.from({ length: count }, (_, index) => [
       manifest(`Secret/n/s${index}`),
       withSpec(

@@ -186,7 +186,7 @@ it("gives the result of a cold checkout after any history, and keeps the identit
         [state, active] = [next, desired];
       }
     }),
-    runs(40, { sample: 12 }),
+    runs(40, { sample: 8 }),
   );
 });
 

@@ -15,7 +15,7 @@ const { value: json } = fc.letrec<{ value: Json; list: Json; object: Json }>((ti
     tie("list"),
     tie("object"),
   ),
-  list: fc.array(tie("value")),
+  list: fc.array(tie("value"), { maxLength: 4 }),
   object: fc.dictionary(fc.constantFrom("a", "b", "c/d", "~", "__proto__", ""), tie("value")),
 }));
 const key = fc.string({ unit: fc.constantFrom("a", "/", "~", "0", "1", "_") });

@@ -127,7 +127,7 @@ describe("health", () => {
         readVersions(drawn, options);
         expect(verdict.kind === "ok" || verdict.message.length > 0).toBe(true);
       }),
-      runs(2000),
+      runs(2000, { sample: 1000 }),
     );
   });
 
@@ -183,7 +183,7 @@ describe("health", () => {
         expect(told.length).toBeGreaterThan(0);
         expect(told.length).toBeLessThan(5000);
       }),
-      runs(2000),
+      runs(2000, { sample: 1000 }),
     );
   });
 });

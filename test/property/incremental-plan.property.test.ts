@@ -9,7 +9,7 @@ import { RandomStack } from "../support/plan/random-stack.ts";
 import { suiteSize } from "../support/runner/soak.ts";
 import { seededRandom } from "./simulation/random.ts";
 
-const SEEDS = Array.from({ length: suiteSize({ sample: 10, soak: 300 }) }, (_, seed) => seed);
+const SEEDS = Array.from({ length: suiteSize({ sample: 6, soak: 300 }) }, (_, seed) => seed);
 const PASSES = 40;
 
 test.each(SEEDS)(

@@ -20,7 +20,7 @@ import {
 import { runs } from "../support/runner/property-runs.ts";
 
 /** Each run decides a whole pass, often twice. */
-const RUNS = runs(50);
+const RUNS = runs(50, { sample: 25 });
 
 const NAMES = ["a", "b", "c", "d", "e"];
 

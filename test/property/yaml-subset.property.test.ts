@@ -81,6 +81,6 @@ it("agrees with the full parser on values, places and validity, with or without 
         expect(summarize(parseManifestYaml(text))).toEqual(summarize(parseYaml(text)));
       },
     ),
-    runs(2_000, { sample: 500 }),
+    runs(2_000, { sample: 250 }),
   );
 });

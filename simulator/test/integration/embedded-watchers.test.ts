@@ -1,9 +1,13 @@
 import { connect } from "node:tls";
 import { expect, test } from "vitest";
 import { requestCluster } from "../../../test/support/embedded/raw-request.ts";
+import { suiteSize } from "../../../test/support/runner/soak.ts";
 import { type EmbeddedCluster, startEmbeddedCluster } from "../../src/embedded-cluster.ts";
 
 const MAPS = "/api/v1/namespaces/default/configmaps";
+
+/** With 200, a copy of each event per watch would exceed the server's limit for unread responses. */
+const WATCHERS = suiteSize({ sample: 10, soak: 200 });
 
 test("clients that do not read their watches do not block other requests", async () => {
   const own = await startEmbeddedCluster({
@@ -14,7 +18,7 @@ test("clients that do not read their watches do not block other requests", async
   await setBig(own);
   const { hostname, port } = new URL(own.url);
   const head = `GET ${MAPS}?watch=true&fieldSelector=metadata.name%3Dbig HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${own.token}\r\n\r\n`;
-  const sockets = Array.from({ length: 200 }, () =>
+  const sockets = Array.from({ length: WATCHERS }, () =>
     connect({ host: hostname, port: Number(port), ca: own.ca, servername: "localhost" }),
   );
   await Promise.all(

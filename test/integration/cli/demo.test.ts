@@ -1,12 +1,14 @@
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, expect, onTestFinished, test } from "vitest";
-import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
+import { describe, expect, type TestContext, test } from "vitest";
+import { lockstep, spawnLockstep } from "../../support/cli/run-lockstep.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 /** An empty working directory, and a folder for the program's temporary files. */
-async function makeFolders(): Promise<{ readonly folder: string; readonly temporary: string }> {
+async function makeFolders({
+  onTestFinished,
+}: TestContext): Promise<{ readonly folder: string; readonly temporary: string }> {
   const [folder = "", temporary = ""] = await Promise.all(
     ["empty", "temporary"].map(async (name) => {
       const path = await mkdtemp(join(tmpdir(), `lockstep-${name}-`));
@@ -17,9 +19,10 @@ async function makeFolders(): Promise<{ readonly folder: string; readonly tempor
   return { folder, temporary };
 }
 
-describe("`lockstep demo`", () => {
-  test("runs its four acts, exits with 0, and leaves no files behind", async () => {
-    const { folder, temporary } = await makeFolders();
+// The demo mostly waits for its own pauses.
+describe.concurrent("`lockstep demo`", () => {
+  test("runs its four acts, exits with 0, and leaves no files behind", async (context) => {
+    const { folder, temporary } = await makeFolders(context);
     const env = { TMPDIR: temporary };
     const { code, stdout, stderr } = await lockstep(["demo", "--fast"], { folder, env });
 
@@ -47,9 +50,10 @@ describe("`lockstep demo`", () => {
     expect([await readdir(folder), await readdir(temporary)]).toEqual([[], []]);
   });
 
-  test("on Ctrl-C it prints a message, removes its files and exits with 1", async () => {
-    const { folder, temporary } = await makeFolders();
-    const demo = startLockstep(["demo"], { folder, env: { TMPDIR: temporary } });
+  test("on Ctrl-C it prints a message, removes its files and exits with 1", async (context) => {
+    const { folder, temporary } = await makeFolders(context);
+    const demo = spawnLockstep(["demo"], { folder, env: { TMPDIR: temporary } });
+    context.onTestFinished(() => demo.signal("SIGKILL"));
     await eventually("the first act plays", () => demo.said().includes("Act 1"));
     demo.signal("SIGINT");
     const { code, stderr } = await demo.ended;
@@ -60,8 +64,8 @@ describe("`lockstep demo`", () => {
     expect(await readdir(temporary)).toEqual([]);
   });
 
-  test("fails with advice when the temporary folder is not writable", async () => {
-    const { folder } = await makeFolders();
+  test("fails with advice when the temporary folder is not writable", async (context) => {
+    const { folder } = await makeFolders(context);
     const env = { TMPDIR: join(folder, "none") };
     const { code, stdout, stderr } = await lockstep(["demo", "--fast"], { folder, env });
     expect({ code, stdout }).toEqual({ code: 3, stdout: "" });

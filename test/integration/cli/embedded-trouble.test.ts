@@ -3,6 +3,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { ClusterAddress } from "../../../simulator/src/api/credentials/kubeconfig.ts";
+import { type OpenEmbedded, openEmbedded } from "../../../simulator/src/open-embedded.ts";
 import { encodeStateLine } from "../../../simulator/src/store/state-format.ts";
 import { isJsonObject, listAt, textAt } from "../../../src/core/model/object/json.ts";
 import { openEmbeddedWorkspace } from "../../support/cli/embedded-workspace.ts";
@@ -29,6 +30,17 @@ async function startCluster(folder: string): Promise<RunningLockstep> {
   const cluster = startLockstep(["cluster"], { folder });
   await eventually("the cluster runs", () => cluster.said().includes(RUNS));
   return cluster;
+}
+
+/** Starts the embedded cluster of the folder in this process. */
+async function openCluster(folder: string): Promise<OpenEmbedded> {
+  return openEmbedded({
+    workDir: join(folder, ".lockstep"),
+    listen: { host: "127.0.0.1", port: 0 },
+    podStartMs: 40,
+    onInternalError: (error) => expect.unreachable(String(error)),
+    report: () => undefined,
+  });
 }
 
 describe.each(COMMANDS)("`%s` cannot start the embedded cluster", (command) => {
@@ -58,17 +70,18 @@ describe.each(COMMANDS)("`%s` cannot start the embedded cluster", (command) => {
     };
     expect(await refusalOf(command, folder)).toMatch(says[command]);
   });
-
-  test("where its kubeconfig cannot be written", async () => {
-    const { folder, kubeconfig } = await openEmbeddedWorkspace();
-    await mkdir(kubeconfig, { recursive: true });
-    expect(await refusalOf(command, folder)).toMatch(
-      /^error: .*\.lockstep\/kubeconfig.*\(folder-not-writable\)$/,
-    );
-  });
 });
 
-describe("`run` cannot load the embedded cluster's state", () => {
+describe("the embedded cluster does not start", () => {
+  test("if its kubeconfig cannot be written", async () => {
+    const { folder, kubeconfig } = await openEmbeddedWorkspace();
+    await mkdir(kubeconfig, { recursive: true });
+    await expect(openCluster(folder)).rejects.toMatchObject({
+      code: "folder-not-writable",
+      message: expect.stringContaining(".lockstep/kubeconfig"),
+    });
+  });
+
   test.each([
     ["an older", 0, "state-older"],
     ["a newer", 2, "state-newer"],
@@ -78,26 +91,28 @@ describe("`run` cannot load the embedded cluster's state", () => {
     await mkdir(join(folder, ".lockstep/cluster"), { recursive: true });
     const written = encodeStateLine({ format: "lockstep-embedded-state", version });
     await writeFile(state, written);
-    expect(await refusalOf("run", folder)).toMatch(
-      new RegExp(
-        `^error: The embedded cluster's state file .*state\\.jsonl has format ${version} from ${which} version of Lockstep, but this version reads format 1: remove it to start with an empty cluster, or use that version \\(${code}\\)$`,
+    await expect(openCluster(folder)).rejects.toMatchObject({
+      code,
+      message: expect.stringMatching(
+        `^The embedded cluster's state file .*state\\.jsonl has format ${version} from ${which} version of Lockstep, but this version reads format 1: remove it to start with an empty cluster, or use that version$`,
       ),
-    );
+    });
     expect(await readFile(state)).toEqual(written);
   });
 
   test("from a state file that is corrupt in the middle", async () => {
     const { folder } = await openEmbeddedWorkspace();
-    const cluster = await startCluster(folder);
-    cluster.signal("SIGINT");
-    await cluster.ended;
+    await (await openCluster(folder)).close();
     const state = join(folder, ".lockstep/cluster/state.jsonl");
     const bytes = await readFile(state);
     bytes.write("#", bytes.length / 2, "latin1");
     await writeFile(state, bytes);
-    expect(await refusalOf("run", folder)).toMatch(
-      /is corrupt at byte \d+: remove it to start with an empty cluster, or restore a backup \(state-damaged\)$/,
-    );
+    await expect(openCluster(folder)).rejects.toMatchObject({
+      code: "state-damaged",
+      message: expect.stringMatching(
+        /is corrupt at byte \d+: remove it to start with an empty cluster, or restore a backup$/,
+      ),
+    });
   });
 });
 

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { openEmbeddedWorkspace } from "../../support/cli/embedded-workspace.ts";
+import { runInProcess } from "../../support/cli/run-in-process.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
 
 const CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n";
@@ -38,7 +39,7 @@ describe("`validate` of a folder without a configuration", () => {
 
   test("with --output json, skipped files have their own field", async () => {
     const folder = await makeFolder({ "a.yaml": CONFIG_MAP, "values.yaml": "hello: world\n" });
-    const { code, stdout } = await lockstep(["validate", ".", "--output", "json"], { folder });
+    const { code, stdout } = await runInProcess(["validate", ".", "--output", "json"], { folder });
     expect({ code, document: JSON.parse(stdout) as unknown }).toEqual({
       code: 0,
       document: {
@@ -65,7 +66,7 @@ describe("`validate` of a folder without a configuration", () => {
         )
         .join(""),
     });
-    const { code, stdout } = await lockstep(["validate", "."], { folder });
+    const { code, stdout } = await runInProcess(["validate", "."], { folder });
     expect(code).toBe(0);
     expect(stdout.trimEnd().split("\n")).toEqual([
       expect.stringContaining(
@@ -84,7 +85,7 @@ describe("`validate` of a folder without a configuration", () => {
 ${CONFIG_MAP.replace("name: a", 'name: m, annotations: {lockstep.dev/after: "ConfigMap/l"}')}`,
       "values.yaml": "hello: world\n",
     });
-    const { code, stdout, stderr } = await lockstep(["validate", "."], { folder });
+    const { code, stdout, stderr } = await runInProcess(["validate", "."], { folder });
     expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
     for (const text of [
       'case.yaml:2:1: unknown key "Kind" in a Kubernetes object; did you mean "kind"?',
@@ -100,7 +101,7 @@ ${CONFIG_MAP.replace("name: a", 'name: m, annotations: {lockstep.dev/after: "Con
     "`lockstep %s` requires a configuration file",
     async (line) => {
       const folder = await makeFolder({ "a.yaml": CONFIG_MAP });
-      const { code, stderr } = await lockstep(line.split(" "), { folder });
+      const { code, stderr } = await runInProcess(line.split(" "), { folder });
       expect(code).toBe(2);
       expect(stderr).toContain("agent.config.yaml: there is no such file");
     },
@@ -124,7 +125,7 @@ stacks:
     "apps/scaler.yaml":
       "apiVersion: example.org/v1\nkind: PoolScaler\nmetadata: {name: a}\nspec: {pool: a}\n",
   });
-  const { code, stdout } = await lockstep(["validate", "."], { folder });
+  const { code, stdout } = await runInProcess(["validate", "."], { folder });
   expect(code).toBe(0);
   expect(stdout.split("\n").filter((line) => line.includes("spec.size"))).toEqual([
     expect.stringContaining(

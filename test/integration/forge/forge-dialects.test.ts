@@ -91,9 +91,12 @@ describe("GitHub", () => {
     const fixture = await makeGitHubFixture();
     const repository = await fixture.makeRepository();
     const forge = fixture.open(repository);
-    for (let index = 0; index < 120; index += 1) {
-      await fixture.push(repository, `b${index}`);
-      await forge.createPullRequest({ ...REQUEST, head: `b${index}` });
+    await fixture.push(repository, "b0");
+    await forge.createPullRequest({ ...REQUEST, head: "b0" });
+    // More than one page of pull requests.
+    const { pulls } = fixture.find(repository);
+    for (let index = 1; index < 120; index += 1) {
+      pulls.push({ ...pulls[0], number: index + 1, head: `b${index}` });
     }
     fixture.forge.intercept = (request) => {
       request.url = request.url?.replace(/head=[^&]*&/, "") ?? "";

@@ -151,10 +151,10 @@ describe.each([
 
   test("many closed pull requests with long bodies stay within the response limit", async () => {
     const body = "x".repeat(65_536);
-    for (let count = 0; count < 70; count += 1) {
-      const { number } = await forge.createPullRequest({ ...REQUEST, body });
-      await forge.closePullRequest(number);
-    }
+    await forge.createPullRequest({ ...REQUEST, body });
+    await forge.closePullRequest(1);
+    const { pulls } = fixture.find(repository);
+    for (let number = 2; number <= 70; number += 1) pulls.push({ ...pulls[0], number });
     expect(await forge.findPullRequest(REQUEST)).toMatchObject({ number: 70, state: "closed" });
   });
 

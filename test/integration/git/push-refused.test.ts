@@ -80,7 +80,7 @@ test("a hook's output is reassembled from its chunks", async () => {
   const { folder, url } = await fixture.makeRepository();
   const hook = join(folder, "hooks", "pre-receive");
   const pieces = ["not on Fri", "days, Zo\\303", "\\253 says"];
-  const lines = pieces.map((piece) => `printf '${piece}' >&2\nnode -e 'setTimeout(Date, 100)'`);
+  const lines = pieces.map((piece) => `printf '${piece}' >&2\nsleep 0.1`);
   await writeFile(hook, ["#!/bin/sh", ...lines, "exit 1", ""].join("\n"));
   await chmod(hook, 0o755);
   expect(await errorOf(fixture.openLedger(url).commit(change("1")))).toContain(

@@ -257,10 +257,8 @@ describe("a source over HTTPS", () => {
 
 /** Text that does not compress well, the same for the same seed. */
 function randomText(length: number, seed: number): string {
-  const blocks = Array.from({ length: Math.ceil(length / 64) }, (_, index) =>
-    createHash("sha384").update(`${seed} ${index}`).digest("base64"),
-  );
-  return blocks.join("");
+  const hash = createHash("shake256", { outputLength: Math.ceil(length * 0.75) });
+  return hash.update(String(seed)).digest("base64");
 }
 
 /** The object files are read-only. */

@@ -167,17 +167,21 @@ describe.each([
     expect(await errorOf(source.findTip())).toMatch(/^unsupported: .*SHA-256/);
   });
 
-  test.each([
-    { what: "over 4 MiB", content: Buffer.alloc(4 * 1024 * 1024 + 1, "a"), code: "too-large" },
-    { what: "not UTF-8", content: Buffer.from([0x61, 0xff, 0x62]), code: "unsupported" },
-  ])("a text $what is $code", async ({ content, code }) => {
+  test("reads a file of 4 MiB, but not a larger one or one that is not UTF-8", async () => {
     const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, {
-      files: { "big.yaml": content, "full.yaml": Buffer.alloc(4 * 1024 * 1024, "a") },
+      files: {
+        "full.yaml": Buffer.alloc(4 * 1024 * 1024, "a"),
+        "big.yaml": Buffer.alloc(4 * 1024 * 1024 + 1, "a"),
+        "binary.yaml": Buffer.from([0x61, 0xff, 0x62]),
+      },
     });
     const source = fixture.openSource(url);
     await source.findTip();
-    await expect(textAt(source, commit, "big.yaml")).rejects.toMatchObject({ code });
+    await expect(textAt(source, commit, "big.yaml")).rejects.toMatchObject({ code: "too-large" });
+    await expect(textAt(source, commit, "binary.yaml")).rejects.toMatchObject({
+      code: "unsupported",
+    });
     expect(await textAt(source, commit, "full.yaml")).toHaveLength(4 * 1024 * 1024);
   });
 

@@ -1,9 +1,19 @@
 import { spawn } from "node:child_process";
-import { mkdir } from "node:fs/promises";
+import { mkdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { ENVIRONMENT } from "../real/environment.ts";
 
 /** Path to content; a target in an object makes a symlink, `null` removes the file. */
 export type Files = Readonly<Record<string, string | Buffer | { readonly symlink: string } | null>>;
+
+/** Test repositories need neither durability nor housekeeping. */
+const BARE_CONFIG = `[core]
+\trepositoryformatversion = 0
+\tbare = true
+\tfsync = none
+[receive]
+\tautogc = false
+`;
 
 /** Runs the git program and returns what it printed. Throws with its error text. */
 export async function git(
@@ -37,10 +47,13 @@ export async function git(
   return Buffer.concat(output).toString();
 }
 
-/** An empty bare repository with default branch main. */
+/** Creates an empty bare repository with default branch main. Writing its files is much faster than `git init`. */
 export async function makeRepository(folder: string): Promise<string> {
-  await mkdir(folder, { recursive: true });
-  await git(folder, ["init", "--quiet", "--bare", "--initial-branch=main"]);
+  for (const path of ["hooks", "objects/info", "objects/pack", "refs/heads", "refs/tags"]) {
+    await mkdir(join(folder, path), { recursive: true });
+  }
+  await writeFile(join(folder, "HEAD"), "ref: refs/heads/main\n");
+  await writeFile(join(folder, "config"), BARE_CONFIG);
   return folder;
 }
 

@@ -40,7 +40,7 @@ test("writes chunks in order, each after the client has read the previous one", 
   while (!connection.writableFinished) {
     await read();
   }
-  expect(Buffer.concat(pieces)).toEqual(Buffer.concat([first, second]));
+  expect(Buffer.concat(pieces).equals(Buffer.concat([first, second]))).toBe(true);
   expect(outlet.unreadBytes).toBe(0);
 });
 

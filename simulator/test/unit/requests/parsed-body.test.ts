@@ -1,4 +1,6 @@
 import { expect, test } from "vitest";
+import { parseYaml } from "../../../../src/core/manifests/yaml/parser.ts";
+import { suiteSize } from "../../../../test/support/runner/soak.ts";
 import { StatusError } from "../../../src/base/status-error.ts";
 import { parseYamlBody } from "../../../src/requests/body/parsed-body.ts";
 
@@ -16,27 +18,38 @@ function brief(text: string): string {
 
 const TOO_LONG = "yaml: line 1: the document is too long";
 
-test.each([
-  ["comments", "#\n".repeat(1_500_000), TOO_LONG],
-  ["items", `[${"1,".repeat(1_400_000)}1]`, TOO_LONG],
-  ["repeated keys", "k: 1\n".repeat(500_000), TOO_LONG],
-  ["keys", Array.from({ length: 250_000 }, (_, key) => `k${key}: v\n`).join(""), TOO_LONG],
+/** Each builds a document that repeats one construct `count` times. */
+const REPEATS: readonly (readonly [string, (count: number) => string])[] = [
+  ["keys", (count) => Array.from({ length: count }, (_, key) => `k${key}: v\n`).join("")],
+  ["comments", (count) => "#\n".repeat(count)],
+  ["items", (count) => `[${"1,".repeat(count)}1]`],
+  ["repeated keys", (count) => "k: 1\n".repeat(count)],
   [
     "anchors",
-    Array.from({ length: 200_000 }, (_, key) => `k${key}: &a${key} 1\n`).join(""),
-    TOO_LONG,
+    (count) => Array.from({ length: count }, (_, key) => `k${key}: &a${key} 1\n`).join(""),
   ],
-  [
-    "aliases of a long text",
-    `a: &a ${"x".repeat(1_000_000)}\nb: [${"*a, ".repeat(900)}]\n`,
-    "500 etcdserver: request is too large",
-  ],
-])("a YAML body with too many %s is rejected early", (_, text, expected) => {
-  expect(brief(text)).toBe(expected);
+];
+
+test.each(REPEATS)("%s count towards the YAML token limit", (_, build) => {
+  const [document] = parseYaml(build(1_000), 1_000);
+  expect(document?.problems).toMatchObject([{ what: "the document is too long" }]);
+});
+
+// Reaching the real limit takes a second each time.
+test.each(suiteSize({ sample: REPEATS.slice(0, 1), soak: REPEATS }))(
+  "a YAML body with too many %s is rejected early",
+  (_, build) => {
+    expect(brief(build(250_000))).toBe(TOO_LONG);
+  },
+);
+
+test("a YAML body with too many aliases of a long string is rejected early", () => {
+  const text = `a: &a ${"x".repeat(1_000_000)}\nb: [${"*a, ".repeat(900)}]\n`;
+  expect(brief(text)).toBe("500 etcdserver: request is too large");
 });
 
 test("a JSON body is not subject to the YAML token limit", () => {
-  const data = Object.fromEntries(Array.from({ length: 150_000 }, (_, key) => [`k${key}`, "v"]));
+  const data = Array.from({ length: 250_000 }, () => 0);
   expect(brief(JSON.stringify({ kind: "ConfigMap", data }))).toMatch(/^\{"kind":"ConfigMap","data/);
 });
 

@@ -5,6 +5,7 @@ import {
   listAt,
   textAt,
 } from "../../../../src/core/model/object/json.ts";
+import { suiteSize } from "../../../../test/support/runner/soak.ts";
 import { StatusError } from "../../../src/base/status-error.ts";
 import { loadKubernetesTypes } from "../../../src/schema/kubernetes-types.ts";
 import { makeSchema } from "../../../src/schema/schema.ts";
@@ -177,11 +178,14 @@ describe("patches that cannot be applied", () => {
   });
 });
 
+/** At the soak size, a quadratic merge would time out. */
+const ITEM_COUNT = suiteSize({ sample: 5_000, soak: 100_000 });
+
 test.each([
-  ["replaced in another order", (item: JsonObject) => item, 100_000],
+  ["replaced in another order", (item: JsonObject) => item, ITEM_COUNT],
   ["deleted", (item: JsonObject) => ({ ...item, $patch: "delete" }), 0],
-])("merges a list of 100,000 items that are all %s", (_, change, length) => {
-  const items = Array.from({ length: 100_000 }, (__, index) => ({ name: `c${index}` }));
+])("merges a long list whose items are all %s", (_, change, length) => {
+  const items = Array.from({ length: ITEM_COUNT }, (__, index) => ({ name: `c${index}` }));
   const patch = {
     containers: items.toReversed().map(change),
     "$setElementOrder/containers": items.toReversed(),

@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { utf8Size } from "../../../../src/core/model/base/encoding.ts";
 import { maskedName } from "../../../../src/core/model/base/masking.ts";
 import type { Json } from "../../../../src/core/model/object/json.ts";
@@ -108,9 +108,17 @@ describe("the largest report", () => {
     expect(utf8Size(markdown)).toBeLessThan(MARKDOWN_BYTES_MAX);
     expect(utf8Size(json)).toBeLessThan(JSON_BYTES_MAX);
   });
+});
+
+describe("a report with omitted entries", () => {
+  const value = "\u0001".repeat(5_000);
+  let committed: Committed;
+  beforeAll(() => {
+    committed = commit(value, "x");
+  });
 
   test("counts what it omits, and can be parsed", () => {
-    const { json, markdown } = commit("\u0001".repeat(5_000), "x");
+    const { json, markdown } = committed;
     const report = parseReport(JSON.parse(json)) ?? driftReport();
     expect(report.entries.length + report.dropped).toBe(MANY);
     const { held, ignored, fights, orphans = [], overrides = [], skipped = [], tiers } = report;
@@ -128,7 +136,6 @@ describe("the largest report", () => {
   });
 
   test("does not cause another commit for omitted entries", () => {
-    const { report } = commit("\u0001".repeat(5_000), "x");
-    expect(plan("\u0001".repeat(5_000), "x", report).kind).toBe("keep");
+    expect(plan(value, "x", committed.report).kind).toBe("keep");
   });
 });

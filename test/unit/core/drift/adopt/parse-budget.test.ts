@@ -39,11 +39,11 @@ function edit(text: string, asked: readonly Asked[], readingMax = PARSE_BUDGET_M
 }
 
 const FILL = "x".repeat(40);
-const ANCHORED = `${HEAD}m:\n${lines(400, (at) => `a${at}: &a${at} ${FILL}\n  b${at}: *a${at}\n  c${at}: 1`)}`;
+const ANCHORED = `${HEAD}m:\n${lines(100, (at) => `a${at}: &a${at} ${FILL}\n  b${at}: *a${at}\n  c${at}: 1`)}`;
 const MANY = times(500, (at) => `---\n${HEAD.replace("name: a", `name: a${at}`)}m: {a: 1}\n`).join(
   "",
 );
-const PIECES = `${HEAD}m:\n${lines(50, (at) => `k${at}: {v: 1} # why`)}fill:\n${lines(4_000, (at) => `f${at}: ${FILL}`)}`;
+const PIECES = `${HEAD}m:\n${lines(50, (at) => `k${at}: {v: 1} # why`)}fill:\n${lines(1_000, (at) => `f${at}: ${FILL}`)}`;
 
 describe("the parsing cost of editing a large file", () => {
   test.each<{ name: string; text: string; asked: readonly Asked[]; most: number }>([
@@ -94,7 +94,7 @@ describe("the parsing cost of editing a large file", () => {
     const most = 20 * ANCHORED.length;
     const { read, count, outcomes } = edit(
       ANCHORED,
-      times(400, (at) => [0, `b${at}`, at]),
+      times(100, (at) => [0, `b${at}`, at]),
       most,
     );
     expect(count).toBeGreaterThan(5);

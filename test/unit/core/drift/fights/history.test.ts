@@ -149,11 +149,10 @@ describe("with the default rules, five reverts are immediate and later ones wait
       path: `/spec/ports/[port=${index},protocol=TCP]`,
       managers: [`m${index}`],
     }));
-    expect(simulateFight(moves, HOUR_MS).reverts.length).toBeLessThanOrEqual(20 + 2 + 12);
-    expect(simulateFight(moves, HOUR_MS).fights.whole?.managers).toHaveLength(10);
-    expect(simulateFight(moves, HOUR_MS, STOP).reverts).toEqual(
-      simulateFight(moves, HOUR_MS).reverts,
-    );
+    const { reverts, fights } = simulateFight(moves, HOUR_MS);
+    expect(reverts.length).toBeLessThanOrEqual(20 + 2 + 12);
+    expect(fights.whole?.managers).toHaveLength(10);
+    expect(simulateFight(moves, HOUR_MS, STOP).reverts).toEqual(reverts);
   });
 
   test("one write to many paths counts as one revert and is not a fight", () => {

@@ -4,6 +4,7 @@ import { idOf } from "../../../../../src/core/model/object/live-object.ts";
 import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
 import { OwnerIndex } from "../../../../../src/core/rollout/pods/owner-index.ts";
 import { liveObject } from "../../../../support/rollout/rollout-builders.ts";
+import { suiteSize } from "../../../../support/runner/soak.ts";
 
 function owned(id: string, kind: string, name: string): JsonObject {
   const apiVersion = ["App", "Part"].includes(kind) ? "example.com/v1" : "apps/v1";
@@ -61,8 +62,10 @@ test("reports when a custom owner appears, and when its last object is removed",
   ]);
 });
 
-test("fifty thousand lookups among as many objects do not take quadratic time", () => {
-  const names = Array.from({ length: 50_000 }, (_, at) => `n${at}`);
+test("finds the pod of each of thousands of owners", () => {
+  // At the soak size, a linear search per owner would time out.
+  const length = suiteSize({ sample: 2_000, soak: 50_000 });
+  const names = Array.from({ length }, (_, at) => `n${at}`);
   const index = new OwnerIndex();
   for (const name of names) {
     const ownerReferences = [{ apiVersion: "example.com/v1", kind: "App", uid: `uid-${name}` }];

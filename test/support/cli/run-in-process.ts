@@ -1,0 +1,64 @@
+import { createSystemClock } from "../../../src/adapters/clock/system-clock.ts";
+import { readConfigFile } from "../../../src/adapters/files/config-file.ts";
+import { openFolder } from "../../../src/adapters/files/folder-source.ts";
+import { resolveSourceOptions } from "../../../src/adapters/git/source.ts";
+import { createLog } from "../../../src/adapters/log/log.ts";
+import { openRenderers } from "../../../src/adapters/render/renderers.ts";
+import { parseArguments } from "../../../src/cli/arguments/parser.ts";
+import type { CommandContext } from "../../../src/cli/context/command-context.ts";
+import { readEnvironment } from "../../../src/cli/context/environment.ts";
+import { runCommand } from "../../../src/cli/dispatch.ts";
+import { renderValidationErrors } from "../../../src/cli/output/errors.ts";
+import { EXIT_CODES } from "../../../src/cli/output/exit-code.ts";
+import { PLAIN } from "../../../src/cli/terminal/palette.ts";
+import type { LockstepResult } from "./run-lockstep.ts";
+
+/**
+ * Runs a command that needs only local files, without the cost of starting a process. It changes the
+ * working directory meanwhile, so concurrent tests cannot use it.
+ */
+export async function runInProcess(
+  args: readonly string[],
+  { folder }: { readonly folder: string },
+): Promise<LockstepResult> {
+  const parsed = parseArguments(args, "0.0.0");
+  if (!parsed.ok) {
+    const stderr = renderValidationErrors(parsed.problems, PLAIN);
+    return { code: EXIT_CODES.problem, stdout: "", stderr };
+  }
+  if ("text" in parsed.value) throw new Error("help and version need the built program");
+  const output = { stdout: "", stderr: "" };
+  const previousFolder = process.cwd();
+  process.chdir(folder);
+  try {
+    const code = await runCommand(parsed.value, createContext(folder, output));
+    return { code, ...output };
+  } finally {
+    process.chdir(previousFolder);
+  }
+}
+
+function createContext(
+  configFolder: string,
+  output: { stdout: string; stderr: string },
+): CommandContext {
+  function write(text: string): void {
+    output.stderr += text;
+  }
+  const base = { ...readEnvironment({}), token: undefined, clock: createSystemClock() };
+  const context: Partial<CommandContext> = {
+    readConfig: readConfigFile,
+    findFolder: openFolder,
+    openRenderers: (config, stack) =>
+      openRenderers(stack, resolveSourceOptions({ config, stack, configFolder }, base), {}),
+    log: createLog({ level: "info", format: "json", write }),
+    stdout: (text) => {
+      output.stdout += text;
+    },
+    stderr: { isTerminal: false, palette: PLAIN, columns: () => 80, rows: () => 24, write },
+    palette: PLAIN,
+    now: Date.now,
+  };
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a command that needs more throws, which fails its test
+  return context as CommandContext;
+}
