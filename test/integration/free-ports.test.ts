@@ -9,7 +9,7 @@ test("ports are below the ephemeral range", async () => {
   expect(Math.max(...(await freePorts(20)))).toBeLessThan(32_768);
 });
 
-test("a port is given out once, although nothing listens on it", async () => {
+test("a port is handed out only once, even if nothing listens on it", async () => {
   const ports = await freePorts(3);
   expect(new Set([...ports, ...(await freePorts(3, ports[0]))]).size).toBe(6);
 });

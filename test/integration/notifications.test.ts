@@ -13,7 +13,7 @@ const DRIFT = {
   details: [],
 } as const;
 
-/** Its timers fire at once, and their delays are recorded. */
+/** Opens a receiver whose timers fire at once and record their delays. */
 function open(config: Partial<ReceiverConfig>, variables = {}) {
   const [delays, outcomes, warnings] = [[], [], []];
   function after(delayMs: number, callback: () => void): () => void {

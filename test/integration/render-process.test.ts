@@ -19,7 +19,9 @@ const APP = {
 };
 const PATCH = "apiVersion: builtin\nkind: PatchTransformer\npath: https://files.example/p.yaml\n";
 
-/** A shell script stands in for kustomize and helm, and counts its starts. */
+/**
+ * Opens a render stack in which a shell script replaces kustomize and helm, and counts its starts.
+ */
 async function withScript(
   script: string,
   timeoutMs = 60_000,

@@ -17,7 +17,7 @@ const KIND = {
   hasStatusSubresource: false,
 };
 
-/** Six stacks on a server whose lists are empty. */
+/** Starts the watches of six stacks on a server whose lists are empty. */
 async function startStacks({ isWideForbidden = false } = {}) {
   const server = {
     version: "10",
@@ -40,7 +40,7 @@ async function startStacks({ isWideForbidden = false } = {}) {
   });
   const pool = new InformerPool({ client, findKind: async () => KIND, log: SILENT_LOG });
   onTestFinished(() => pool.stop());
-  function follow(set: string) {
+  function watch(set: string) {
     return pool.watch({ ...CONFIG_MAPS, labelSelector: `${PART_OF}=${set}` }, () => {});
   }
   function add(set: string, name: string, resourceVersion: string): void {
@@ -51,25 +51,25 @@ async function startStacks({ isWideForbidden = false } = {}) {
     };
     server.watches.at(-1)?.write(`${JSON.stringify({ type: "ADDED", object })}\n`);
   }
-  const stacks = ["a", "b", "c", "d", "e", "f"].map(follow);
+  const stacks = ["a", "b", "c", "d", "e", "f"].map(watch);
   async function allAt(version: string): Promise<void> {
     await eventually(`all are at ${version}`, () =>
       stacks.every((each) => each.state().resourceVersion === version),
     );
   }
   await allAt("10");
-  return { server, stacks, watch: follow, add, allAt };
+  return { server, stacks, watch, add, allAt };
 }
 
 test("a stack that joins gets the events that are newer than its list, and no older ones", async () => {
-  const { server, watch: follow, add, allAt } = await startStacks();
+  const { server, watch, add, allAt } = await startStacks();
   server.version = "12";
   server.beforeList = async () => {
     add("late", "older", "11");
     add("late", "newer", "13");
     await allAt("13");
   };
-  const late = follow("late");
+  const late = watch("late");
   await eventually("synced", () => late.state().kind === "synced");
   expect([namesIn(late), server.watches.length]).toEqual([["newer"], 1]);
 });
@@ -86,14 +86,14 @@ test("when one stack's list shows a rebuilt cluster, all stacks list again", asy
   expect(namesIn(stacks[1])).toEqual(["new"]);
 });
 
-test("stacks watch separately if the wide watch is forbidden", async () => {
+test("stacks watch separately if the shared watch is forbidden", async () => {
   const { server } = await startStacks({ isWideForbidden: true });
   await expect.poll(() => server.watches.length).toBe(6);
 });
 
-test("equal selections share one cache, which outlives the first to stop", async () => {
-  const { stacks, watch: follow, add, allAt } = await startStacks();
-  const twin = follow("a");
+test("equal selections share one cache, which remains when the first watch stops", async () => {
+  const { stacks, watch, add, allAt } = await startStacks();
+  const twin = watch("a");
   expect(twin.state().objects).toBe(stacks[0].state().objects);
   stacks[0].stop();
   add("a", "x", "11");

@@ -23,7 +23,7 @@ function event(type: string, object: JsonObject): string {
   return `${JSON.stringify({ type, object })}\n`;
 }
 
-/** A server that creates and deletes `count` objects in turn, but keeps the last one. */
+/** Starts a server whose watch adds and deletes `count` objects, and then adds one that remains. */
 async function serve(kind: Kind, count: number): Promise<ScriptedApi> {
   return startScriptedApi((request, response) => {
     if (request.url?.includes("watch=true") !== true) {
@@ -40,8 +40,8 @@ async function serve(kind: Kind, count: number): Promise<ScriptedApi> {
 }
 
 test.each([
-  { title: "Jobs: the newest hundred", kind: JOB, gone: 100 },
-  { title: "other kinds: none", kind: CONFIG_MAP, gone: 0 },
+  { title: "for the last 100 Jobs", kind: JOB, gone: 100 },
+  { title: "for no other kind", kind: CONFIG_MAP, gone: 0 },
 ])("remembers the last state of deleted objects, $title", async ({ kind, gone }) => {
   const { client } = await serve(kind, 101);
   const following = new Informer({
@@ -60,7 +60,7 @@ test.each([
     log: SILENT_LOG,
   });
   onTestFinished(() => following.stop());
-  await eventually("all events came", () => following.state().objects.size === 1);
+  await eventually("all events arrive", () => following.state().objects.size === 1);
   const state = following.state();
   const newest = state.gone.get(objectKey(idOf(objectOf(kind, "j100"))));
   const oldest = state.gone.get(objectKey(idOf(objectOf(kind, "j0"))));

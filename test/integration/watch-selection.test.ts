@@ -81,7 +81,7 @@ describe("Informer", () => {
 
   test.each([
     { how: "in the stream", status: 200 },
-    { how: "as the answer", status: 410 },
+    { how: "as the HTTP status", status: 410 },
   ])("410 $how causes a new list, which drops deleted objects", async ({ status }) => {
     let lists = 0;
     const expired = { kind: "Status", code: 410, message: "too old resource version" };
@@ -115,7 +115,7 @@ describe("Informer", () => {
       }),
     );
     const following = follow(api);
-    await eventually("all events came", () => namesIn(following).includes("b"));
+    await eventually("all events arrive", () => namesIn(following).includes("b"));
     expect(namesIn(following)).toEqual(["a", "b"]);
   });
 
@@ -132,7 +132,7 @@ describe("Informer", () => {
       }),
     );
     const following = follow(api);
-    await eventually("it came", () => namesIn(following).length > 0);
+    await eventually("the event arrives", () => namesIn(following).length > 0);
     expect(namesIn(following)).toEqual(["ü"]);
   });
 
@@ -153,7 +153,7 @@ describe("Informer", () => {
     expect(following.state().kind).toBe("synced");
   });
 
-  test.each(["stays open", "is cut again and again"])(
+  test.each(["stays open", "is dropped repeatedly"])(
     "a silent watch that %s leads to a new list",
     async (how) => {
       const api = await startScriptedApi(
@@ -220,7 +220,7 @@ describe("Informer", () => {
         throw new Error("handler");
       },
     });
-    await eventually("a came", () => namesIn(following).join() === "a");
+    await eventually("a is cached", () => namesIn(following).join() === "a");
     expect(new Set(errors)).toEqual(new Set(["a watch event handler failed; the watch continues"]));
   });
 
@@ -235,7 +235,7 @@ describe("Informer", () => {
     const following = follow(api);
     await eventually("synced", () => following.state().kind === "synced");
     const before = following.state();
-    await eventually("b came", () => namesIn(following).join() === "a,b");
+    await eventually("b is cached", () => namesIn(following).join() === "a,b");
     expect(before.objects).toBe(following.state().objects);
     expect(following.state().version).toBeGreaterThan(before.version);
   });

@@ -56,7 +56,10 @@ function driftOf(edit: LiveEdit, values: readonly Json[], id: Manifest["id"]): A
   return { ...drift, desired, live: edit.live };
 }
 
-/** An edit may be skipped only for a shared anchor, or for a number that YAML cannot represent. */
+/**
+ * Whether skipping an edit is justified: the value is already there, has a shared anchor, or is a
+ * number that YAML cannot represent.
+ */
 function isExplained(outcome: string, { live }: AdoptableDrift, text: string): boolean {
   if (outcome === "already" || /1e\+21/.test(JSON.stringify(live ?? ""))) return true;
   return /[&*]x\d/.test(text) && ["shared-anchor", "merged"].includes(outcome);
@@ -99,7 +102,7 @@ test("an adopt edit writes exactly the live value, and touches no other line", (
   expect((told.get("edited") ?? 0) / all).toBeGreaterThan(0.75);
 });
 
-test("with several edits of one file, exactly those reported as edited are made", () => {
+test("with several edits of one file, exactly those reported as edited are applied", () => {
   fc.assert(
     fc.property(fc.gen(), (draw) => {
       const text = drawYaml(draw);
@@ -111,7 +114,7 @@ test("with several edits of one file, exactly those reported as edited are made"
         return { ...driftOf(edit, values, id), edit };
       });
       const plan = planAdoption({ manifests, files: new Map([[FILE, text]]), drifts });
-      // Removals last, and of one list from its end, so that no index moves.
+      // Removals go last, and from the end of each list, so that no index shifts.
       const done = plan.edited
         .map(({ drift }) => drift.edit)
         .toSorted(
@@ -143,7 +146,7 @@ function apart(edits: readonly LiveEdit[]): readonly LiveEdit[] {
   );
 }
 
-test("a path reads back as it was written", () => {
+test("a formatted path parses back to itself", () => {
   const atom = fc.oneof(
     fc.string(),
     fc.integer(),

@@ -124,7 +124,10 @@ describe("buildGraph", () => {
   });
 });
 
-/** A simple search, as the reference for Tarjan's algorithm. */
+/**
+ * Whether a path leads from `start` to `goal`. This simple search is the reference for Tarjan's
+ * algorithm.
+ */
 function reaches(
   start: ObjectKey,
   goal: ObjectKey,
@@ -143,7 +146,10 @@ function reaches(
   return false;
 }
 
-/** Without YAML, whose parser would take most of the time of 10,000 objects. */
+/**
+ * Sets a manifest's spec without YAML, whose parser would dominate the time for thousands of
+ * objects.
+ */
 function withSpec(written: Manifest, spec: JsonObject): Manifest {
   return { ...written, body: { ...written.body, spec } };
 }

@@ -10,7 +10,10 @@ import { FakeSource } from "../support/agent/fake-source.ts";
 import { PLAIN_RENDERERS } from "../support/agent/plain-renderers.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
-/** Each choice is one thing that a commit, or the cluster, can change. The first value is the initial one. */
+/**
+ * The inputs that a commit or the cluster can change, with their possible values. The first value
+ * is the initial one.
+ */
 const CHOICES = {
   data: ["one", "two", "two\nlines\n", "${SECRET}"],
   image: ["web:1.0.0", "web:2.0.0", "web"],
@@ -206,6 +209,6 @@ it.each([
   source.requests.length = 0;
   const after = await checkOut(source.commit(filesOf({ ...INITIAL, ...edit })), options);
   expect(after.value.desired.graph === before.value.desired.graph).toBe(isKept);
-  // The other one is .lockstepignore.
+  // The second blob is .lockstepignore.
   expect(source.requests.filter((line) => line === "blob")).toHaveLength(2);
 });

@@ -157,7 +157,7 @@ test("a fitted line never exceeds the width, and is complete when it fits", () =
   );
 });
 
-test("a frame keeps within the terminal", () => {
+test("a frame fits in the terminal", () => {
   fc.assert(
     fc.property(fc.array(stack, { maxLength: 3 }), fc.nat(80), fc.nat(12), (stacks, ...size) => {
       const [columns, rows] = size;

@@ -129,7 +129,7 @@ describe("the adapters can use every value that the core accepts", () => {
     }
   });
 
-  test("an expression compiles", () => {
+  test("a field manager pattern compiles as a regular expression", () => {
     const piece = fc.constantFrom(
       ..."abz09.*+?^$|()[]{}\\-,/:= ".split(""),
       "(?:",

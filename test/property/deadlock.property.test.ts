@@ -12,7 +12,7 @@ import { runs } from "../support/runner/property-runs.ts";
 
 const RUNS = runs(60, { sample: 20 });
 
-/** Each object may depend on those before it. */
+/** The objects of the stack. Each may depend on those before it. */
 const NAMES = [
   "Elasticsearch/shop/a",
   "Elasticsearch/shop/b",
@@ -48,7 +48,7 @@ function drawWritten(version: string): fc.Arbitrary<Written> {
 }
 
 interface Member {
-  /** `undefined` for a new object. */
+  /** The manifest at the previous commit, or `undefined` for a new object. */
   readonly before: Written | undefined;
   readonly now: Written;
 }
@@ -107,7 +107,7 @@ function rollingOf(wanted: Manifest, was: JsonObject | undefined): JsonObject {
   });
 }
 
-/** A model cluster in which a write is rolled out two passes later. */
+/** Creates a model cluster in which a write is rolled out two passes later. */
 function openFixture(drawn: readonly Member[]): {
   readonly snapshot: () => ReturnType<typeof snapshotOf>;
   readonly write: (keys: readonly string[]) => void;
@@ -169,10 +169,13 @@ function runScenario(drawn: readonly Member[]): {
     }
     context.write(steps);
   }
-  throw new Error("it never ends");
+  throw new Error("the scenario never settles");
 }
 
-/** Held objects whose chains lead neither to a deadlock nor to one that is not held. */
+/**
+ * Finds held objects whose chain of blockers leads neither to a deadlock nor to an object that is
+ * not held.
+ */
 function findUnexplained(
   objects: readonly ObjectPlan[],
   told: ReadonlySet<string>,

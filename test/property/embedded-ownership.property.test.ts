@@ -30,7 +30,8 @@ const TEXT = fc.constantFrom("1", "2");
 const NAMES = ["a", "b", "c", "d"];
 const NAME_SET = fc.shuffledSubarray(NAMES);
 /**
- * No manager owns an empty associative list, so applying one may even remove the struct around it.
+ * A non-empty list of names. No manager owns an empty associative list, so applying it could remove
+ * the struct around it.
  */
 const SOME_NAMES = fc.shuffledSubarray(NAMES, { minLength: 1 });
 const MAP = fc.dictionary(fc.constantFrom("x", "y", "z"), TEXT);
@@ -74,7 +75,7 @@ const WRITE: fc.Arbitrary<Write> = fc
 const HISTORY = fc.array(WRITE, { minLength: 1, maxLength: 8 });
 
 describe("typed values", () => {
-  test("a merge holds all of the configuration, and merging it again changes nothing", () => {
+  test("a merge contains the whole configuration, and merging it again changes nothing", () => {
     fc.assert(
       fc.property(SPEC, SPEC, (live, config) => {
         const merged = mergeValues({ spec: live }, { spec: config }, schema);
@@ -88,7 +89,7 @@ describe("typed values", () => {
     );
   });
 
-  test("a merged list holds each item once, the configuration's in its order", () => {
+  test("a merged list has each item once, and keeps the configuration's order", () => {
     fc.assert(
       fc.property(NAME_SET, NAME_SET, (live, config) => {
         const merged = mergeValues({ spec: { tags: live } }, { spec: { tags: config } }, schema);
@@ -129,7 +130,7 @@ describe("typed values", () => {
 });
 
 describe("histories", () => {
-  test("an applier owns exactly what it applied last, and all of it is there", () => {
+  test("an applier owns exactly what it applied last, and all of those fields exist", () => {
     fc.assert(
       fc.property(HISTORY, WRITE, (history, last) => {
         if (last.apply === undefined) return;
@@ -142,12 +143,13 @@ describe("histories", () => {
     );
   });
 
-  test("applying the same again changes nothing, not even times", () => {
+  test("repeating an apply changes nothing, not even timestamps", () => {
     fc.assert(
       fc.property(HISTORY, WRITE, (history, last) => {
         if (last.apply === undefined) return;
         const once = runWrites(WIDGET, [...history, last]).object;
-        // A map or a list that was emptied is null here; the server refuses it or leaves it out.
+        // Skips objects in which an emptied map or list became null. The server rejects or omits
+        // those.
         if (JSON.stringify(once).includes(":null")) return;
         const twice = runWrites(WIDGET, [...history, last, last]).object;
         expect(twice).toEqual(once);
@@ -177,7 +179,7 @@ describe("histories", () => {
     );
   });
 
-  test("entries come in the server's order, each identity once, none empty", () => {
+  test("managedFields entries are sorted as on the server, unique and not empty", () => {
     fc.assert(
       fc.property(HISTORY, (history) => {
         const { object } = runWrites(WIDGET, history);

@@ -20,7 +20,7 @@ const { value: json } = fc.letrec<{ value: Json; list: Json; object: Json }>((ti
 }));
 const key = fc.string({ unit: fc.constantFrom("a", "/", "~", "0", "1", "_") });
 
-test("a merge patch twice is the same as once, and brings no null into an object", () => {
+test("a merge patch is idempotent, and adds no null to an object", () => {
   fc.assert(
     fc.property(json, json, (target, patch) => {
       const once = mergePatch(target, patch);
@@ -68,7 +68,7 @@ test("moving an item of a list there and back changes nothing", () => {
   );
 });
 
-test("a text is rejected exactly when it is not JSON", () => {
+test("the scanner rejects a string exactly when it is not JSON", () => {
   const broken = fc
     .tuple(fc.json(), fc.nat(), fc.constantFrom(...TOKENS))
     .map(([text, at, token]) => {

@@ -30,7 +30,7 @@ const CRD = schemaOfCrd({
   },
 });
 
-/** Usually a value of the type, and occasionally any value. */
+/** Generates a value that usually matches the schema, and occasionally does not. */
 function valueOf(schema: Schema, depth = 0): fc.Arbitrary<Json> {
   const odd = fc.constantFrom<Json>(null, "", "x", 0, 1.5, true, [], {}, { $patch: "delete" });
   if (depth > DEPTH_MAX) return odd;
@@ -102,7 +102,7 @@ function outcomeOf(run: () => Json): "object" | "refusal" | "defect" {
   }
 }
 
-test("defaults are filled in once, and whatever an object holds can be checked", () => {
+test("defaulting is idempotent, and validation never throws", () => {
   fc.assert(
     fc.property(typedOf(CRD, 0), (value) => {
       const { object } = decodeObject(isJsonObject(value) ? value : {}, CRD);

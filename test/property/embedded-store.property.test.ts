@@ -52,7 +52,7 @@ function carryOut(
   if (kind === "remove") store.remove(place(key));
 }
 
-test("after any sequence of writes a store that is opened again has the same state", () => {
+test("a reopened store has the same state after any sequence of writes", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const folder = newFolder();
@@ -75,7 +75,7 @@ test("after any sequence of writes a store that is opened again has the same sta
   );
 });
 
-test("a list at an old revision is unchanged, and the later changes lead to the current list", () => {
+test("a list at an old revision never changes, and each later revision has one change", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const store = openTestStore();

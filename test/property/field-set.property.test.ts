@@ -45,7 +45,7 @@ function wireText(set: FieldSet): string {
 }
 
 describe("field sets", () => {
-  test("parse ∘ format is the identity, and the text is canonical", () => {
+  test("formatting and parsing round-trip, and the text is canonical", () => {
     fc.assert(
       fc.property(paths, (list) => {
         const set = fieldSetOf(list);
@@ -91,7 +91,7 @@ describe("field sets", () => {
     );
   });
 
-  test("nothing throws, whatever the field set holds", () => {
+  test("parsing never throws on any JSON", () => {
     fc.assert(
       fc.property(fc.dictionary(fc.string(), fc.jsonValue()), fc.string(), (noise, key) => {
         const json: unknown = JSON.parse(

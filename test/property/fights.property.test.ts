@@ -39,7 +39,7 @@ const rules: fc.Arbitrary<FightRules> = fc.record({
   onBudget: fc.constantFrom("slow" as const, "stop" as const),
 });
 
-/** The largest number of times within any one window. */
+/** The largest number of timestamps within any one window. */
 function mostIn(times: readonly number[], windowMs: number): number {
   return Math.max(
     0,

@@ -100,7 +100,7 @@ function read(text: string): Expression {
 }
 
 describe("health", () => {
-  test("never throws on any JSON, and says why whenever it is not ready", () => {
+  test("never throws on any JSON, and gives a message whenever an object is not ready", () => {
     const reading = fc.record({
       object: body,
       pods: fc.array(body, { maxLength: 2 }),

@@ -9,7 +9,7 @@ import { parseYaml } from "../../src/core/manifests/yaml/parser.ts";
 import { base64Of } from "../../src/core/model/base/encoding.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
-/** Pieces that make YAML break in many ways when they are put together at random. */
+/** Fragments that combine at random into YAML with many kinds of errors. */
 const piece = fc.constantFrom(
   ..."apiVersion: v1\n|kind: A\n|metadata: {name: a}\n|metadata:\n  name: b\n|---\n|...\n|- |? |: |  |\n|\t|[|]|{|}|,|'|\"|&a |*a|<<: |<<: *a\n|!!int |!x |%YAML 1.2\n|%TAG |# c\n|>-\n|@|\\x|null|yes|0644|.inf|items: |kind: List\n|stringData: |\u{0}|\u{FEFF}|\u{D800}|=".split(
     "|",
@@ -60,7 +60,7 @@ describe("nothing throws on arbitrary YAML text", () => {
     );
   });
 
-  test("what parseYaml gives is JSON", () => {
+  test("parseYaml returns only JSON values", () => {
     fc.assert(
       fc.property(anyText, (text) => {
         for (const { value } of parseYaml(text)) {
@@ -71,7 +71,7 @@ describe("nothing throws on arbitrary YAML text", () => {
     );
   });
 
-  test("selectFiles takes any ignore file, kustomization and link", () => {
+  test("selectFiles accepts any ignore file, kustomization and symlink", () => {
     const path = fc.constantFrom(
       "a.yaml",
       "b/a.yaml",
@@ -112,7 +112,7 @@ describe("nothing throws on arbitrary YAML text", () => {
   });
 });
 
-test("JSON text means in YAML what it means in JSON", () => {
+test("JSON text has the same value when parsed as YAML", () => {
   fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 4 }), fc.constantFrom(0, 2, "\t"), (json, indent) => {
       const text = JSON.stringify(json, null, indent);

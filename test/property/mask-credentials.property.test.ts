@@ -3,7 +3,9 @@ import { expect, test } from "vitest";
 import { locateRepository } from "../../src/adapters/git/remote/location.ts";
 import { maskCredentials } from "../../src/adapters/http/credential-mask.ts";
 
-/** What a token looks like: no spaces or quotes, but anything that means something in a URL or a pattern. */
+/**
+ * A token: no spaces or quotes, but any character that is special in a URL or a regular expression.
+ */
 const token = fc
   .string({
     unit: fc.constantFrom(...Array.from("abcXYZ019-_.~:/@?#[]!$&()*+,;=%^|\\")),
@@ -29,7 +31,7 @@ test("a URL's user and password are masked wherever the URL appears", () => {
   );
 });
 
-test("a known token never gets through: plain, URL-encoded, or in a Basic header", () => {
+test("a known token is masked in plain text, URL-encoded, and in a Basic header", () => {
   fc.assert(
     fc.property(token, words, words, (secret, before, after) => {
       const basic = Buffer.from(secret).toString("base64");

@@ -107,7 +107,7 @@ function patched(live: JsonObject, found: readonly FoundDrift[]): JsonObject {
   return { ...live, metadata: { ...objectAt(live, "metadata"), managedFields: list.value } };
 }
 
-/** Lists of named items in one order, so that bodies compare whatever the order of additions was. */
+/** Sorts lists by item name, except `args`, so that comparisons ignore the order of additions. */
 function sorted(value: Json): Json {
   if (Array.isArray(value)) {
     return value.map(sorted).toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
@@ -149,7 +149,7 @@ describe("drift and its revert, on a model of the API server", () => {
     );
   });
 
-  test("the transfer takes exactly the moved paths out of the foreign entries, and none gets lost", () => {
+  test("the transfer removes exactly the moved paths from the foreign entries, and loses none", () => {
     fc.assert(
       fc.property(history, ({ desired, writes }) => {
         const live = writes.reduce(runHistory, applyAs("lockstep", {}, desired));
@@ -165,7 +165,7 @@ describe("drift and its revert, on a model of the API server", () => {
     );
   });
 
-  test("transfer and apply restore exactly what Git says after any foreign writes, and leave no drift", () => {
+  test("transfer and apply restore the desired object after any foreign writes, and leave no drift", () => {
     fc.assert(
       fc.property(history, ({ desired, writes }) => {
         const live = writes.reduce(runHistory, applyAs("lockstep", {}, desired));

@@ -19,14 +19,14 @@ import {
 } from "../support/plan/snapshot-builder.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
-/** Each run decides a whole pass, often twice. */
+/** Few runs, because each plans a whole pass, often twice. */
 const RUNS = runs(50, { sample: 25 });
 
 const NAMES = ["a", "b", "c", "d", "e"];
 
 interface Written {
   readonly name: string;
-  /** Names that it comes after; cycles happen. */
+  /** The names of the objects that it depends on. `z` does not exist. */
   readonly after: readonly string[];
   readonly state: "absent" | "applied" | "edited" | "added" | "unowned";
   readonly isPreflighted: boolean;

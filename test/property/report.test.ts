@@ -11,7 +11,7 @@ import { runs } from "../support/runner/property-runs.ts";
 
 const SECRET = "hunter2-0123456789";
 
-/** JSON in which every text holds the secret. */
+/** JSON in which every string value contains the secret. */
 const secretJson: fc.Arbitrary<Json> = fc.letrec<{ value: Json }>((tie) => ({
   value: fc.oneof(
     { depthSize: "small" },
@@ -40,7 +40,7 @@ function filesOf(decision: ReportDecision): ReadonlyMap<string, string> {
   return decision.kind === "commit" ? decision.files : new Map();
 }
 
-/** All output about one drift: the status, both report files and the commit message. */
+/** Renders all output about one drift: the status, both report files and the commit message. */
 function shown(drift: Parameters<typeof describeDrift>[0]): string {
   const status = describeDrift(drift, { action: "reverted" });
   const decision = planReport({ ...quietInput, previous: undefined, drifts: [status] });

@@ -133,7 +133,10 @@ function rollTimes(object: ModelObject | undefined, times: number): void {
   for (let time = 0; time < times; time += 1) roll(object);
 }
 
-/** The edges that a write made worse: the dependent is above its target now and the write moved it there. */
+/**
+ * Finds the edges on which this write raised a dependent above its target, or lowered a target
+ * below its dependent.
+ */
 function violations(
   model: readonly ModelObject[],
   { object: written, before }: ModelWrite,
@@ -153,7 +156,7 @@ function violations(
 describe("the version skew rule in a small model", () => {
   const scenario = fc.array(modelEvent, { minLength: 20, maxLength: 60 });
 
-  test("no write of ours makes a dependent run above its target's lowest version", () => {
+  test("no write by the agent puts a dependent above its target's lowest version", () => {
     fc.assert(
       fc.property(graph, scenario, (start, events) => {
         const model = start();

@@ -46,7 +46,10 @@ const extension = fc.oneof(
   fc.constantFrom("", ".txt", ".yaml.j2", ".yaml.bak", ".jsonnet", ".tgz"),
   fc.stringMatching(/^\.q[a-z]{1,5}$/),
 );
-/** `store/` is ignored, so only a link brings its files into the stack. */
+/**
+ * Ways to put a file in the repository. `store/` is ignored, so only a symlink brings its files
+ * into the stack.
+ */
 const place = fc.constantFrom<(name: string, bytes: Buffer) => Tree>(
   (name, bytes) => ({ [name]: bytes }),
   (name, bytes) => ({ [`.hidden/a/${name}`]: bytes }),

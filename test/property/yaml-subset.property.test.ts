@@ -67,7 +67,7 @@ function summarize(documents: Iterable<YamlDocument>): unknown {
     }));
 }
 
-it("agrees with the full parser on values, places and validity, with or without typos", () => {
+it("agrees with the full parser on values, positions and validity, with or without typos", () => {
   fc.assert(
     fc.property(
       fc.array(documentText, { minLength: 1, maxLength: 3 }),

@@ -42,7 +42,10 @@ async function start(
   });
 }
 
-/** The response on one line, such as `404 text/plain 404 page not found`. */
+/**
+ * Sends a request, and returns the response on one line, such as `404 text/plain 404 page not
+ * found`.
+ */
 async function brief(request: RawRequest): Promise<string> {
   const { status, headers, body } = await requestCluster(cluster, request);
   const [type = ""] = String(headers["content-type"] ?? "").split(";");
@@ -89,9 +92,9 @@ test.each([
 const TOO_LARGE = "413 application/json Request entity too large: limit is 3145728";
 
 test.each<[string, Readonly<Record<string, string>>]>([
-  ["says its length", {}],
-  ["comes in chunks", { "transfer-encoding": "chunked" }],
-])("a body of 100 MB that %s is refused and not kept in memory", async (_, headers) => {
+  ["has a Content-Length", {}],
+  ["is chunked", { "transfer-encoding": "chunked" }],
+])("a body of 100 MB that %s is rejected and not kept in memory", async (_, headers) => {
   const body = Buffer.alloc(100_000_000, "a");
   const before = process.memoryUsage().arrayBuffers;
   const request = { path: MAPS, method: "POST", headers: { ...JSON_TYPE, ...headers }, body };
@@ -173,7 +176,7 @@ test("the server closes although a client watches and another is idle", async ()
   await expect.poll(() => idle.closed).toBe(true);
 });
 
-test("a client that does not read its watch is cut off", async () => {
+test("a client that does not read its watch is disconnected", async () => {
   const own = await start();
   const { hostname, port } = new URL(own.url);
   const path = `${MAPS}?watch=true`;
@@ -189,7 +192,7 @@ test("a client that does not read its watch is cut off", async () => {
   await own.close();
 });
 
-/** Writes more than a watch may leave unread. */
+/** Writes more data than the server buffers for an unread watch. */
 async function flood(own: EmbeddedCluster): Promise<void> {
   const data = { a: "x".repeat(900_000) };
   for (let index = 0; index < 30; index += 1) {
@@ -225,7 +228,7 @@ test("a port in use and a non-local address fail with an error code", async () =
   await expect(open).rejects.toMatchObject({ code: "no-such-address" });
 });
 
-test("a second start has the objects, the certificate and the token of the first", async () => {
+test("a restart keeps the objects, the certificate and the token", async () => {
   const folder = mkdtempSync(join(tmpdir(), "lockstep-embedded-"));
   const kubeconfig = join(folder, "kubeconfig");
   const first = await start({ folder, kubeconfig });

@@ -5,7 +5,7 @@ import { describe, expect, type TestContext, test } from "vitest";
 import { lockstep, spawnLockstep } from "../../support/cli/run-lockstep.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
-/** An empty working directory, and a folder for the program's temporary files. */
+/** Creates an empty working directory, and a folder for the program's temporary files. */
 async function makeFolders({
   onTestFinished,
 }: TestContext): Promise<{ readonly folder: string; readonly temporary: string }> {
@@ -54,7 +54,7 @@ describe.concurrent("`lockstep demo`", () => {
     const { folder, temporary } = await makeFolders(context);
     const demo = spawnLockstep(["demo"], { folder, env: { TMPDIR: temporary } });
     context.onTestFinished(() => demo.signal("SIGKILL"));
-    await eventually("the first act plays", () => demo.said().includes("Act 1"));
+    await eventually("the first act starts", () => demo.said().includes("Act 1"));
     demo.signal("SIGINT");
     const { code, stderr } = await demo.ended;
     expect({ code, stderr }).toEqual({

@@ -124,7 +124,7 @@ test("a cluster that is killed during concurrent writes keeps every acknowledged
   const writers = Array.from({ length: 8 }, async (_, writer) =>
     writeOnAndOn(address, { prefix: `w${writer}`, acknowledged }),
   );
-  await eventually("many are written", () => acknowledged.size > 150);
+  await eventually("many writes are acknowledged", () => acknowledged.size > 150);
   first.signal("SIGKILL");
   await Promise.all([first.ended, ...writers]);
 

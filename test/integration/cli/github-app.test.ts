@@ -24,7 +24,7 @@ function isAppJwt(jwt: string, nowMs: number): boolean {
   return iss === APP.appId && iat <= now && exp > now && exp <= now + 600;
 }
 
-/** A real Git server with a mock of GitHub's API beside it. */
+/** Starts a real Git server that also mocks GitHub's API. */
 async function openGitHub() {
   const folder = await mkdtemp(join(tmpdir(), "github-app-"));
   await writeFile(join(folder, "app.pem"), PEM);

@@ -14,7 +14,10 @@ import { errorOf } from "../../support/git/source-texts.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
 const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };
-/** Too short for a real response on a slow machine, so use it only where none comes. */
+/**
+ * Timeouts for tests in which no response arrives. They are too short for a real response on a slow
+ * machine.
+ */
 const HURRIED = { idleTimeoutMs: 300, timeoutMs: 600 };
 
 let folder: string;
@@ -46,9 +49,9 @@ describe.each([
   });
 
   test.each<[string, string, (request: IncomingMessage, response: ServerResponse) => void]>([
-    ["a connection that is cut", "unreachable", (request) => request.socket.destroy()],
+    ["a dropped connection", "unreachable", (request) => request.socket.destroy()],
     [
-      "an answer that is cut",
+      "a truncated response",
       "unreachable",
       (request, response) => {
         response.writeHead(200, { "content-length": "1000" });
@@ -56,9 +59,9 @@ describe.each([
         setImmediate(() => request.socket.destroy());
       },
     ],
-    ["silence", "timed-out", () => {}],
+    ["no response", "timed-out", () => {}],
     [
-      "an answer that never ends",
+      "an endless response",
       "timed-out",
       (_request, response) => {
         response.writeHead(200);
@@ -67,7 +70,7 @@ describe.each([
       },
     ],
     [
-      "an answer of 5 MiB",
+      "a response of 5 MiB",
       "bad-answer",
       (_request, response) => {
         response.writeHead(200).end(`[${" ".repeat(5 * 1024 * 1024)}]`);
@@ -117,7 +120,7 @@ describe.each([
     await other.close();
   });
 
-  test.each([301, 307, 308])("a redirect inside of the API is followed: %s", async (status) => {
+  test.each([301, 307, 308])("a redirect within the API is followed: %s", async (status) => {
     let isFirst = true;
     fixture.forge.intercept = (request, response) => {
       if (!isFirst) return false;

@@ -46,7 +46,10 @@ describe.each([
     forge = fixture.open(repository, { surroundings: { now: () => NOW_MS } });
   });
 
-  /** `TOKEN` in a body is replaced by the token. */
+  /**
+   * Makes the forge send this response to every request. `TOKEN` in the body is replaced by the
+   * token.
+   */
   function answerWith({ status, headers = {}, body = "" }: Answer): void {
     fixture.forge.intercept = (_request, response) => {
       const text = typeof body === "string" ? body : JSON.stringify(body);
@@ -63,27 +66,27 @@ describe.each([
       { status: 403, body: { message: "Resource not accessible by personal access token" } },
       "forbidden",
     ],
-    ["403 of a proxy", { status: 403, body: "<html>TOKEN</html>" }, "forbidden"],
+    ["403 from a proxy", { status: 403, body: "<html>TOKEN</html>" }, "forbidden"],
     ["404", { status: 404, body: { message: "Not Found" } }, "not-found"],
     ["410", { status: 410 }, "not-found"],
     ["400", { status: 400, body: { message: { title: ["is TOKEN"] } } }, "refused"],
     ["451", { status: 451, body: { message: "blocked" } }, "refused"],
     ["500", { status: 500, body: "<html>TOKEN</html>" }, "unreachable"],
-    ["502 of a proxy", { status: 502, body: "<html>Bad Gateway</html>" }, "unreachable"],
+    ["502 from a proxy", { status: 502, body: "<html>Bad Gateway</html>" }, "unreachable"],
     ["503", { status: 503 }, "unreachable"],
     ["504", { status: 504 }, "timed-out"],
     [
-      "a page to sign in",
+      "a sign-in page",
       { status: 200, body: "<!doctype html><title>Sign in</title>TOKEN" },
       "bad-answer",
     ],
-    ["JSON that is cut", { status: 200, body: '[{"number": 1, "tok": "TOKEN' }, "bad-answer"],
+    ["truncated JSON", { status: 200, body: '[{"number": 1, "tok": "TOKEN' }, "bad-answer"],
     [
-      "a pull request that is none",
+      "JSON that is not a pull request",
       { status: 201, body: { number: "1", iid: null } },
       "bad-answer",
     ],
-    ["nothing", { status: 200 }, "bad-answer"],
+    ["an empty body", { status: 200 }, "bad-answer"],
   ])("%s", async (_title, answer, code) => {
     answerWith(answer);
     const error = await forgeErrorOf(forge.createPullRequest(REQUEST), fixture.token);
@@ -95,9 +98,9 @@ describe.each([
   test.each<[string, Answer, number]>([
     ["Retry-After in seconds", { status: 429, headers: { "retry-after": "30" } }, 30],
     ["Retry-After as a date", { status: 429, headers: { "retry-after": dateIn(90) } }, 90],
-    ["a secondary limit with a time", { status: 403, headers: { "retry-after": "61" } }, 61],
+    ["a secondary limit with Retry-After", { status: 403, headers: { "retry-after": "61" } }, 61],
     [
-      "a secondary limit without one",
+      "a secondary limit without Retry-After",
       {
         status: 403,
         headers: { "x-ratelimit-remaining": "4999", "x-ratelimit-reset": secondsIn(3_000) },
@@ -106,7 +109,7 @@ describe.each([
       60,
     ],
     [
-      "the hour's requests used up",
+      "an exhausted hourly quota",
       {
         status: 403,
         headers: { "x-ratelimit-remaining": "0", "x-ratelimit-reset": secondsIn(1_800) },
@@ -128,19 +131,23 @@ describe.each([
       { status: 429, headers: { "ratelimit-remaining": "0", "ratelimit-reset": "20" } },
       20,
     ],
-    ["nothing said", { status: 429 }, 60],
+    ["no headers", { status: 429 }, 60],
     [
-      "out of service until",
+      "503 with Retry-After",
       { status: 503, headers: { "retry-after": "120" }, body: "<html>" },
       120,
     ],
     [
-      "a clock that is an hour ahead",
+      "a server clock that is an hour ahead",
       { status: 429, headers: { date: dateIn(3_600), "retry-after": dateIn(3_610) } },
       10,
     ],
-    ["a time that has passed", { status: 429, headers: { "retry-after": "0" } }, 1],
-    ["a time beyond reason", { status: 429, headers: { "retry-after": "99999999" } }, 86400],
+    ["a delay of zero", { status: 429, headers: { "retry-after": "0" } }, 1],
+    [
+      "a delay of years, which is capped at a day",
+      { status: 429, headers: { "retry-after": "99999999" } },
+      86400,
+    ],
   ])("too many requests: %s", async (_title, answer, seconds) => {
     answerWith(answer);
     const error = await forgeErrorOf(forge.findPullRequest(REQUEST), fixture.token);

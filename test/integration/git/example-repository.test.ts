@@ -46,7 +46,7 @@ test("the example has a short history that ends in the current manifests", async
   expect(await git(repository, shipped, "status", "--porcelain", "--ignored")).toBe("");
 });
 
-test("the shop starts at 1.3.0, and Elastic comes with the second commit", async () => {
+test("the shop starts at 1.3.0, and the second commit adds Elastic", async () => {
   const repository = await seed();
   expect(await git(repository, "grep", "-hoE", "shop-[a-z]+:[0-9.]+", "HEAD~2")).toBe(
     "shop-api:1.3.0\nshop-db:1.3.0\nshop-web:1.3.0",
@@ -118,41 +118,47 @@ test("a half-created repository is created again", async () => {
 });
 
 test.each([
-  { url: ".lockstep/repository", example: "created", again: "existing" },
-  { url: "repository", example: "not-example", again: "not-example" },
-  { url: "https://git.example/team/stack", example: "not-example", again: "not-example" },
-])("a source $url is $example, and at the next start $again", async ({ url, example, again }) => {
-  const folder = await makeFolder();
-  await mkdir(join(folder, "manifests-example"));
-  await writeFile(join(folder, "manifests-example/a.yaml"), "a: 1\n");
-  const parsed = readConfig(
-    `cluster: { name: demo, connect: embedded }\nstacks: [{ name: a, source: { url: "${url}" } }]\n`,
-  );
-  if (!parsed.ok) throw new Error("the test's config is wrong");
-  const { config } = parsed.value;
-  const [stack] = config.stacks;
-  if (stack === undefined) throw new Error("the test's config has no stack");
-  expect(await seedExample(config, stack, folder)).toBe(example);
-  expect(await seedExample(config, stack, folder)).toBe(again);
-});
+  { url: ".lockstep/repository", first: "created", second: "existing" },
+  { url: "repository", first: "not-example", second: "not-example" },
+  { url: "https://git.example/team/stack", first: "not-example", second: "not-example" },
+])(
+  "the source $url is $first at the first start, and $second at the next",
+  async ({ url, first, second }) => {
+    const folder = await makeFolder();
+    await mkdir(join(folder, "manifests-example"));
+    await writeFile(join(folder, "manifests-example/a.yaml"), "a: 1\n");
+    const parsed = readConfig(
+      `cluster: { name: demo, connect: embedded }\nstacks: [{ name: a, source: { url: "${url}" } }]\n`,
+    );
+    if (!parsed.ok) throw new Error("the test's config is wrong");
+    const { config } = parsed.value;
+    const [stack] = config.stacks;
+    if (stack === undefined) throw new Error("the test's config has no stack");
+    expect(await seedExample(config, stack, folder)).toBe(first);
+    expect(await seedExample(config, stack, folder)).toBe(second);
+  },
+);
 
 test.each([
-  { there: "manifests-example", says: "yet: npm start creates it from manifests-example" },
-  { there: "other", says: "does not exist" },
-])("without the repository, beside $there: $says", async ({ there, says }) => {
-  const folder = await makeFolder();
-  await mkdir(join(folder, there));
-  const source = new LocalRepository({
-    folder: join(folder, "repository"),
-    ref: { branch: "main" },
-    verifier: undefined,
-    path: ".",
-    clock: createSystemClock(),
-    seedFolder: join(folder, "manifests-example"),
-  });
-  await expect(source.findTip()).rejects.toThrow(says);
-  await source.close();
-});
+  { sibling: "manifests-example", message: "yet: npm start creates it from manifests-example" },
+  { sibling: "other", message: "does not exist" },
+])(
+  "a missing repository next to the folder $sibling is reported as: $message",
+  async ({ sibling, message }) => {
+    const folder = await makeFolder();
+    await mkdir(join(folder, sibling));
+    const source = new LocalRepository({
+      folder: join(folder, "repository"),
+      ref: { branch: "main" },
+      verifier: undefined,
+      path: ".",
+      clock: createSystemClock(),
+      seedFolder: join(folder, "manifests-example"),
+    });
+    await expect(source.findTip()).rejects.toThrow(message);
+    await source.close();
+  },
+);
 
 test("commits an edit, lists the changed files, and keeps the others", async () => {
   const repository = await seed();

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { ObjectStore } from "../../../src/adapters/git/store/object-store.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
 
-/** Two packs whose objects lie at the same offsets, each with chains of deltas. */
+/** Opens a store of two packs with delta chains, whose objects are at the same offsets. */
 async function openPacks() {
   const folder = await makeRepository(await mkdtemp(join(tmpdir(), "lockstep-packs-")));
   onTestFinished(async () => rm(folder, { recursive: true }));

@@ -131,7 +131,7 @@ async function rebuild(
   return rebuilt.commit;
 }
 
-/** `parents subject` of the branch's own commits. */
+/** Lists the commits that are only on the branch, each as `<parents> <subject>`. */
 async function logOf(folder: string): Promise<readonly string[]> {
   const text = await git(folder, ["log", "--format=%P %s", `main..${BRANCH}`]);
   return text.trim().split("\n");

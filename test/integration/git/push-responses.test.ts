@@ -5,7 +5,7 @@ import { change, hurriedClock } from "../../support/git/report-branch.ts";
 
 const REF = "refs/heads/lockstep/demo/shop";
 
-/** A pkt-line of the Git protocol. */
+/** Encodes a pkt-line of the Git protocol. */
 function line(text: string | Buffer): Buffer {
   const data = Buffer.from(text);
   return Buffer.concat([Buffer.from((data.length + 4).toString(16).padStart(4, "0")), data]);
@@ -46,9 +46,13 @@ describe("a server's response to a push", () => {
   }
 
   test.each<[string, Buffer, string]>([
-    ["a rule of the server", report("unpack ok", `ng ${REF} protected branch`), "protected branch"],
-    ["a pack that it does not take", report("unpack index-pack failed"), "index-pack failed"],
-    ["nothing about our branch", report("unpack ok"), "rejected the push"],
+    [
+      "a branch protection rule",
+      report("unpack ok", `ng ${REF} protected branch`),
+      "protected branch",
+    ],
+    ["a rejected pack", report("unpack index-pack failed"), "index-pack failed"],
+    ["a report that omits our branch", report("unpack ok"), "rejected the push"],
   ])("%s: push-refused, with the server's message", async (_, answer, words) => {
     const bands = Buffer.concat([band(1, answer), END]);
     expect(await push({ post: bands })).toMatchObject({
@@ -80,10 +84,10 @@ describe("a server's response to a push", () => {
   });
 
   test.each<[string, { get?: Buffer; post?: Buffer }]>([
-    ["a page in place of the refs", { get: Buffer.from("<html>sign in</html>") }],
-    ["an empty answer in place of the refs", { get: Buffer.alloc(0) }],
-    ["a page in place of the report", { post: Buffer.from("<html>sign in</html>") }],
-    ["a report that is cut off", { post: Buffer.from("00ff\u0001000eunp") }],
+    ["an HTML page instead of the refs", { get: Buffer.from("<html>sign in</html>") }],
+    ["an empty response instead of the refs", { get: Buffer.alloc(0) }],
+    ["an HTML page instead of the report", { post: Buffer.from("<html>sign in</html>") }],
+    ["a truncated report", { post: Buffer.from("00ff\u0001000eunp") }],
   ])("%s: unreachable", async (_, answer) => {
     expect(await push(answer)).toMatchObject({ code: "unreachable" });
   });

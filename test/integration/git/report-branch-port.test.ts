@@ -19,7 +19,7 @@ import {
 describe.each([
   { location: "a folder", make: makeFolderFixture },
   { location: "https", make: makeServedFixture },
-])("a report branch in $place", ({ make }) => {
+])("a report branch in $location", ({ make }) => {
   let fixture: GitFixture;
   beforeAll(async () => {
     fixture = await make();
@@ -44,7 +44,7 @@ describe.each([
     await git(folder, ["fsck", "--strict"]);
   });
 
-  test("makes no commit for the same files, and one for each change", async () => {
+  test("commits each change, and nothing if the files are unchanged", async () => {
     const { folder, url } = await fixture.makeRepository();
     const reportBranch = fixture.openLedger(url);
     await reportBranch.commit(change("1"));
@@ -196,8 +196,8 @@ async function foreignCommits(folder: string, count: number): Promise<readonly s
 }
 
 /**
- * Simulates races in a local repository: the clock is read between reading the tip and moving the
- * branch, so it commits then.
+ * Returns a clock that simulates races in a local repository. The adapter reads the time between
+ * reading the tip and moving the branch, so each `now()` moves the branch to the next commit.
  */
 function raceClock(fixture: GitFixture, folder: string, commits: readonly string[]): ClockPort {
   if (fixture.server !== undefined) return hurriedClock;
@@ -215,8 +215,8 @@ function raceClock(fixture: GitFixture, folder: string, commits: readonly string
 }
 
 /**
- * Simulates races on a server: another push lands just before ours, or, every second time, before
- * the refs are advertised.
+ * Simulates races on a server. A competing push lands alternately just before our push and just
+ * before the refs are advertised.
  */
 function raceRequests(fixture: GitFixture, folder: string, commits: readonly string[]): void {
   const { server } = fixture;

@@ -32,10 +32,10 @@ describe("a source over HTTPS that requires credentials", () => {
   });
 
   test.each([
-    { what: "none", options: {} },
+    { what: "no token", options: {} },
     { what: "a wrong token", options: { token: "wrong-token" } },
     { what: "a wrong user", options: { token: TOKEN, config: { username: "eve" } } },
-    { what: "a missing file", options: { config: { tokenFile: "no-such-file" } } },
+    { what: "a missing token file", options: { config: { tokenFile: "no-such-file" } } },
   ])("$what: unauthorized, and no credential in the message", async ({ options }) => {
     const { url } = await fixture.makeRepository();
     const refusal = await errorOf(fixture.openSource(url, options).findTip());
@@ -43,7 +43,7 @@ describe("a source over HTTPS that requires credentials", () => {
     expect(refusal).not.toMatch(/wrong-token|s3cret/);
   });
 
-  test("follows a moved repository on one server, and takes no credentials to another", async () => {
+  test("follows a redirect on the same server, and sends no credentials to another server", async () => {
     const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { a: "1" } });
     const other = await makeServedFixture();

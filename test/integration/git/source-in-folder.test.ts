@@ -74,7 +74,7 @@ describe("a source in a folder", () => {
     await expect(textAt(source, commit, "a.yaml")).rejects.toMatchObject({ code: "not-found" });
   });
 
-  test("goes on reading while git gc moves the objects", async () => {
+  test("can still read after git gc has packed the objects", async () => {
     const { folder, url } = await fixture.makeRepository();
     const one = await commitFiles(folder, { files: { "a.yaml": "1" } });
     const source = fixture.openSource(url);
@@ -95,7 +95,7 @@ describe("a source in a folder", () => {
         void (await git(folder, ["update-ref", "-d", "refs/heads/main"])),
     },
     {
-      how: "a folder that goes away",
+      how: "a moved folder",
       act: async (folder: string) => await rename(folder, `${folder}.away`),
     },
   ])("notifies when the branch changes by $how, but not for other changes", async ({ act }) => {
@@ -136,7 +136,7 @@ describe("a source in a folder", () => {
     stop();
   });
 
-  /** Counts the calls after the one for the first read. */
+  /** Watches a source, and counts the notifications that follow the initial one. */
   async function watchCalls(
     url: string,
     clock: ClockPort,
@@ -166,7 +166,10 @@ describe("a source in a folder", () => {
   }
 });
 
-/** The machine's clock without the slow poll, so that only file events count. */
+/**
+ * The real clock without timers of a second or more. This disables polling, so only file events
+ * notify.
+ */
 const eventsOnly: ClockPort = {
   ...realClock,
   after: (delayMs, callback) =>

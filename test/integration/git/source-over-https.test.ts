@@ -40,7 +40,7 @@ describe("a source over HTTPS", () => {
     const two = await commitFiles(folder, { files: { "a.yaml": "2" } });
     fixture.server.requests.splice(0);
     expect(await source.findTip()).toBe(two);
-    // Above the limit it would have cloned again, with two more requests.
+    // A fetch above the limit would have caused a new clone, with two more requests.
     expect(fixture.server.requests).toHaveLength(4);
   });
 
@@ -90,11 +90,10 @@ describe("a source over HTTPS", () => {
   });
 
   test.each([
-    { server: "hands out ids", config: ["uploadpack.allowAnySHA1InWant", "true"], packs: 2 },
+    { server: "allows fetching by id", config: ["uploadpack.allowAnySHA1InWant", "true"] },
     {
-      server: "does not, so the branch is deepened",
+      server: "forbids fetching by id, so the clone is deepened",
       config: ["uploadpack.allowAnySHA1InWant", "false"],
-      packs: 3,
     },
   ])("a commit lost with the clone is fetched again: the server $server", async ({ config }) => {
     const { folder, url } = await fixture.makeRepository();
@@ -122,12 +121,12 @@ describe("a source over HTTPS", () => {
 
   test.each([
     {
-      damage: "a half index",
+      damage: "a truncated index",
       files: ".idx",
       harm: async (path: string) => await truncate(path, 600),
     },
     {
-      damage: "a half pack",
+      damage: "a truncated pack",
       files: ".pack",
       harm: async (path: string) => await truncate(path, 100),
     },
@@ -137,11 +136,11 @@ describe("a source over HTTPS", () => {
       harm: async (path: string) => await truncate(path, 0),
     },
     {
-      damage: "a pack with rubbish at its end",
+      damage: "a pack with trailing garbage",
       files: ".pack",
       harm: async (path: string) => await appendFile(path, "xx"),
     },
-  ])("heals a clone with $damage", async ({ files, harm }) => {
+  ])("repairs a clone with $damage", async ({ files, harm }) => {
     const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { "a.yaml": "1" } });
     const workDir = join(fixture.root, `damaged-${commit.slice(0, 8)}-${Math.random()}`);
@@ -160,7 +159,7 @@ describe("a source over HTTPS", () => {
     expect(await source.findTip()).toBe(next);
   });
 
-  test("a transfer that breaks off is unreachable, and the next one succeeds", async () => {
+  test("an interrupted transfer is unreachable, and the next one succeeds", async () => {
     const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { "a.yaml": "1" } });
     const source = fixture.openSource(url);
@@ -200,13 +199,13 @@ describe("a source over HTTPS", () => {
   });
 
   test.each([
-    { part: "before the answer", limits: { idleTimeoutMs: 100 } },
+    { part: "before the response", limits: { idleTimeoutMs: 100 } },
     {
-      part: "inside the answer",
+      part: "during the response",
       limits: { idleTimeoutMs: 100 },
       begin: "001e# service=git-upload-pack\n",
     },
-    { part: "in all", limits: { shortTimeoutMs: 100 } },
+    { part: "beyond the overall timeout", limits: { shortTimeoutMs: 100 } },
   ])("a server that hangs $part: timed-out", async ({ limits, begin }) => {
     const { url } = await fixture.makeRepository();
     fixture.server.intercept = (_, response) => {
@@ -255,13 +254,13 @@ describe("a source over HTTPS", () => {
   });
 });
 
-/** Text that does not compress well, the same for the same seed. */
+/** Generates incompressible text from a seed. */
 function randomText(length: number, seed: number): string {
   const hash = createHash("shake256", { outputLength: Math.ceil(length * 0.75) });
   return hash.update(String(seed)).digest("base64");
 }
 
-/** The object files are read-only. */
+/** Makes a read-only pack file writable, and damages it. */
 async function harmFile(path: string, harm: (path: string) => Promise<void>): Promise<void> {
   await chmod(path, 0o644);
   await harm(path);

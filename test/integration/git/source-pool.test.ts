@@ -21,7 +21,7 @@ async function openStacks(isLocal = false) {
   return { folder, url, commit, pool, a, b };
 }
 
-test("two stacks send the requests of one, and each reads its own path", async () => {
+test("two stacks send no more requests than one, and each reads its own path", async () => {
   const { url, commit, a, b } = await openStacks();
   const { requests } = fixture.server;
   requests.length = 0;
@@ -78,6 +78,6 @@ test("a local commit reaches the stacks that still watch", async () => {
   told.clear();
   await a.close();
   await commitFiles(folder, { files: { "b/y": "3" } });
-  await eventually("a stack is told", () => told.size > 0);
+  await eventually("a stack is notified", () => told.size > 0);
   expect([...told]).toEqual(["b"]);
 });

@@ -13,7 +13,7 @@ const NOWHERE = "0123456789abcdef0123456789abcdef01234567";
 describe.each([
   { location: "a folder", make: makeFolderFixture },
   { location: "https", make: makeServedFixture },
-])("a source in $place", ({ make }) => {
+])("a source in $location", ({ make }) => {
   let fixture: GitFixture;
   beforeAll(async () => {
     fixture = await make();
@@ -22,7 +22,7 @@ describe.each([
     await fixture.close();
   });
 
-  test("reads the tip: its files, symlinks and submodules, a text, the message", async () => {
+  test("reads the tip's tree, file contents and commit message", async () => {
     const { folder, url } = await fixture.makeRepository();
     const files = {
       "shop/web.yaml": "kind: Deployment # ü\n",
@@ -67,7 +67,7 @@ describe.each([
     },
   );
 
-  test("follows new commits; older ones stay readable and are related", async () => {
+  test("follows new commits, and can still read and compare older ones", async () => {
     const { folder, url } = await fixture.makeRepository();
     const source = fixture.openSource(url);
     const one = await commitFiles(folder, { files: { "a.yaml": "1", "b.yaml": "same" } });
@@ -185,7 +185,7 @@ describe.each([
     expect(await textAt(source, commit, "full.yaml")).toHaveLength(4 * 1024 * 1024);
   });
 
-  test("lists a large tree in full, and gives up on a tree that contains itself many times", async () => {
+  test("lists a large tree in full, and rejects one whose repeated subtrees expand exponentially", async () => {
     const { folder, url } = await fixture.makeRepository();
     const blob = (await git(folder, ["hash-object", "-w", "--stdin"])).trim();
     const files = await makeTree(folder, 300, `100644 blob ${blob}`);

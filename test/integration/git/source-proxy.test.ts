@@ -24,11 +24,11 @@ afterAll(async () => {
 });
 
 test.each([
-  { noProxy: undefined, goes: "through the proxy" },
-  { noProxy: "example.com,localhost", goes: "directly" },
+  { noProxy: undefined, route: "through the proxy" },
+  { noProxy: "example.com,localhost", route: "directly" },
 ])(
-  "a repository behind HTTPS_PROXY with NO_PROXY=$noProxy is read $goes",
-  async ({ noProxy, goes }) => {
+  "a repository behind HTTPS_PROXY with NO_PROXY=$noProxy is read $route",
+  async ({ noProxy, route }) => {
     proxy.tunnels.splice(0);
     const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { a: "1" } });
@@ -38,7 +38,7 @@ test.each([
     });
     expect(await source.findTip()).toBe(commit);
     const host = new URL(url).host;
-    expect([...new Set(proxy.tunnels)]).toEqual(goes === "directly" ? [] : [host]);
+    expect([...new Set(proxy.tunnels)]).toEqual(route === "directly" ? [] : [host]);
   },
 );
 

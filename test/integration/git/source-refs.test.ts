@@ -18,7 +18,7 @@ async function release(folder: string, tag: string, ...options: string[]): Promi
 describe.each([
   { location: "a folder", make: makeFolderFixture },
   { location: "https", make: makeServedFixture },
-])("tags and commits in $place", ({ make }) => {
+])("tags and commits in $location", ({ make }) => {
   let fixture: GitFixture;
   beforeAll(async () => {
     fixture = await make();

@@ -84,12 +84,12 @@ describe("a webhook with a valid signature", () => {
   });
 
   test.each([
-    ["no repository", "{}"],
+    ["an object without a repository", "{}"],
     ["a list", "[1]"],
-    ["no JSON", "{"],
-    ["nothing", ""],
-    ["a repository of another form", '{"repository":"team/stack","project":[{"web_url":1}]}'],
-  ])("with %s in it: triggers all stacks", async (_, body) => {
+    ["invalid JSON", "{"],
+    ["an empty string", ""],
+    ["a repository in an unknown format", '{"repository":"team/stack","project":[{"web_url":1}]}'],
+  ])("with %s as its body: triggers all stacks", async (_, body) => {
     const answer = await sendHook(bench.port, { body, headers: githubHeaders(HOOK_SECRET, body) });
     expect([answer.status, bench.rung]).toEqual([202, [[]]]);
   });
@@ -142,10 +142,10 @@ describe("a webhook with a valid signature", () => {
 describe("a webhook without a valid signature", () => {
   const other = "another secret";
   test.each([
-    ["nothing", {}, "unsigned"],
+    ["no signature header", {}, "unsigned"],
     ["GitHub's old SHA-1 alone", { "x-hub-signature": "sha1=abc" }, "unsigned"],
     [
-      "a signature without its kind",
+      "a signature without its sha256= prefix",
       { "x-hub-signature-256": hmacOf(HOOK_SECRET, "{}") },
       "unsigned",
     ],
@@ -155,7 +155,7 @@ describe("a webhook without a valid signature", () => {
     ["another secret at Gitea", giteaHeaders(other, "{}"), "forged"],
     ["another secret at Forgejo", forgejoHeaders(other, "{}"), "forged"],
     ["another secret at GitLab", gitlabHeaders(other), "forged"],
-    ["the beginning of the token", gitlabHeaders(HOOK_SECRET.slice(0, -1)), "forged"],
+    ["a prefix of the token", gitlabHeaders(HOOK_SECRET.slice(0, -1)), "forged"],
     ["the signature of another body", githubHeaders(HOOK_SECRET, "[]"), "forged"],
     ["an empty secret", githubHeaders("", "{}"), "forged"],
     ["the HMAC as a token", gitlabHeaders(hmacOf(HOOK_SECRET, "{}")), "forged"],
@@ -205,7 +205,7 @@ describe("the secret", () => {
   test.each([
     ["empty", { text: "" }, "is empty or too large"],
     ["blank", { text: " \n" }, "is empty or too large"],
-    ["not there", "no file", "cannot be read"],
+    ["missing", "no file", "cannot be read"],
   ] as const)(
     "that is %s rejects all webhooks, and is logged at startup",
     async (_, secret, words) => {

@@ -47,11 +47,11 @@ function shop(...names: readonly string[]): PageDocument {
   return pageOf(pageStack(stackStatus({ objects })));
 }
 
-/** The type of each event so far, and whether a frame is complete. */
+/** Lists the events so far. A frame with only the changes is a `delta frame`. */
 function brief({ events }: EventStream): readonly string[] {
   return events.map(({ event, data }) => {
     if (event !== "frame") return event;
-    return data.includes('"kept"') ? "shrunk frame" : "whole frame";
+    return data.includes('"kept"') ? "delta frame" : "whole frame";
   });
 }
 
@@ -83,7 +83,7 @@ describe("/events", () => {
     show(shop("a"));
     for (const name of ["b", "c", "d"]) show(shop("a", name));
     await Promise.all(streams.map(async (stream) => came(stream, 2)));
-    expect(streams.map(brief)).toEqual(streams.map(() => ["whole frame", "shrunk frame"]));
+    expect(streams.map(brief)).toEqual(streams.map(() => ["whole frame", "delta frame"]));
     expect(streams.map(({ events }) => events[1]?.data.includes("ConfigMap/shop/d"))).toEqual([
       true,
       true,
@@ -96,11 +96,11 @@ describe("/events", () => {
 
   test.each([
     [
-      "the page that was just loaded",
+      "a page that was just loaded",
       async (id: string, port: number) => listen(port, `/events?frame=${id}`),
     ],
     [
-      "who lost the connection",
+      "a client that reconnects",
       async (id: string, port: number) => listen(port, "/events", { "last-event-id": id }),
     ],
   ])("%s gets a heartbeat, and then only changes", async (_, open) => {
@@ -110,7 +110,7 @@ describe("/events", () => {
     const stream = await open(id, port);
     expect(await came(stream, 1)).toEqual(["beat"]);
     show(shop("a", "b"));
-    expect(await came(stream, 2)).toEqual(["beat", "shrunk frame"]);
+    expect(await came(stream, 2)).toEqual(["beat", "delta frame"]);
   });
 
   test.each([["older%20frame"], ["1-1"], [""], ["%00"]])(

@@ -13,7 +13,10 @@ import {
 import { planPass, summarizePass } from "../../support/plan/full-pass.ts";
 import type { Commit } from "./commit.ts";
 
-/** The incremental planner and summarizer. Each result is compared with one made from scratch, and a difference throws. */
+/**
+ * The incremental planner and summarizer. Each result is compared with a full computation, and a
+ * difference throws.
+ */
 export class CheckedPlanner {
   readonly #planner = new Planner();
   readonly #summarizer = new StatusSummarizer();
@@ -42,8 +45,8 @@ export class CheckedPlanner {
   }
 
   /**
-   * The incremental planner remembers the manifests of earlier revisions. Where it sends no query,
-   * the full plan gets the manifest from Git.
+   * Finds an earlier revision's manifest for the full plan, if the incremental planner sent no
+   * query because it has the manifest cached.
    */
   #findUnasked(text: string, { queries }: Plan): Manifest | undefined {
     const [key, commit] = text.split("\n");
@@ -56,7 +59,7 @@ export class CheckedPlanner {
   }
 }
 
-/** `deepStrictEqual` explains a difference, but is too slow to look for one. */
+/** Throws if the two differ. `deepStrictEqual` is slow, so it only runs to explain a difference. */
 function assertSame(incremental: unknown, full: unknown): void {
   if (!dequal(incremental, full)) deepStrictEqual(incremental, full);
 }

@@ -19,7 +19,7 @@ import type { Random } from "./random.ts";
 /** The desired state at one commit. */
 export interface Commit {
   readonly revision: string;
-  /** By object index. `undefined` if the object is not in Git. */
+  /** The spec of each object by index, or `undefined` if the object is not in Git. */
   readonly edits: readonly (DesiredSpec | undefined)[];
   readonly manifests: readonly Manifest[];
   readonly desired: DesiredState;
@@ -38,7 +38,10 @@ const CONFIGS = 3;
 /** The highest minor version. The lowest is 1. */
 const VERSION_MAX = 4;
 
-/** Two to six objects. Small stacks are more likely, because they find more bugs per second. */
+/**
+ * Generates two to six objects. Small stacks are more likely, because they find more bugs per
+ * second.
+ */
 export function drawRoles(dice: Random): readonly Role[] {
   const count = dice.chance(0.9) ? 2 + dice.int(2) : 2 + dice.int(5);
   return Array.from({ length: count }, (_, index) => ({ index, kind: dice.pick(KINDS) }));
@@ -56,9 +59,9 @@ export interface CommitOptions {
   /** All objects are removed, as by a wrong source path. */
   readonly isEmpty?: boolean;
   /**
-   * The highest version that each object runs, which ranges must include. Otherwise there may be no
-   * valid order: a target is downgraded only after its dependents, and one of those may wait for
-   * the dependent whose range needs the lower version.
+   * The highest running version of each object, which range gates must include. Otherwise there may
+   * be no valid order: a target is downgraded after its dependents, and those may wait for a
+   * dependent whose range needs the lower version.
    */
   readonly running?: readonly number[];
 }
@@ -120,8 +123,8 @@ function isEmpty(wishes: readonly (DesiredSpec | undefined)[]): boolean {
 }
 
 /**
- * Existing objects usually stay, and removed ones sometimes return. The target of a cut stays, so
- * that it can be downgraded.
+ * Whether the commit omits the object. Existing objects usually stay, and removed ones sometimes
+ * return. The target of a removed edge stays, so that it can be downgraded.
  */
 function isToGo(dice: Random, { role, last, cut }: SpecOptions, isFirst: boolean): boolean {
   const stays = dice.chance(isFirst || last !== undefined ? 0.87 : 0.35);
@@ -146,8 +149,8 @@ function drawOne(dice: Random, one: SpecOptions): DesiredSpec {
 }
 
 /**
- * A commit that removes an edge, or the whole dependent, and downgrades the target at the same
- * time.
+ * A change that removes an edge, or the whole dependent, and downgrades the target in the same
+ * commit.
  */
 interface Cut {
   readonly dependent: number;
@@ -250,7 +253,7 @@ function limitsOf(
     .flatMap(({ target }) => earlier[target]?.version ?? []);
 }
 
-/** Shared, because the catalogue is resolved once per list. */
+/** One shared empty list, because the catalogue is resolved once per list. */
 const NO_ASSOCIATIONS: readonly Association[] = [];
 
 function commitOf(roles: readonly Role[], wishes: readonly (DesiredSpec | undefined)[]): Commit {
@@ -264,7 +267,7 @@ function commitOf(roles: readonly Role[], wishes: readonly (DesiredSpec | undefi
   return { revision, edits: wishes, manifests, desired: { revision, manifests: sorted, graph } };
 }
 
-/** A random edit of a live spec by a user. */
+/** Generates a user's edit of a live spec. */
 export function drawEdit(dice: Random, role: Role): JsonObject {
   const what = dice.int(10);
   if (what < 6) return editVersion(role, drawVersion(dice));

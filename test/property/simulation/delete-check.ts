@@ -26,7 +26,7 @@ export function checkDelete(seen: ObservedDelete): readonly string[] {
   const { index } = object.role;
   const wishes = commit?.edits ?? [];
   return [
-    ...(isGuarded ? [] : ["without a guard"]),
+    ...(isGuarded ? [] : ["without preconditions"]),
     ...(isMember(object) ? [] : ["although it is not ours"]),
     ...(wishes[index] === undefined ? [] : ["although Git has it"]),
     ...(wishes.every((wish) => wish === undefined) ? ["for an empty source"] : []),
@@ -34,7 +34,7 @@ export function checkDelete(seen: ObservedDelete): readonly string[] {
   ].map((text) => `o${index} is deleted ${text}`);
 }
 
-/** Whether its live object carries our label. */
+/** Whether the live object has the agent's stack label. */
 export function isMember({ live }: SimObject): boolean {
   return live !== undefined && labelOf(live, CONTROL_KEYS.stack) !== undefined;
 }
@@ -56,8 +56,8 @@ function judgeDependent(
 }
 
 /**
- * Pods of an older template count only once the newest is applied, because a held update may be
- * waiting for this delete.
+ * Whether an object in this state depends on the target. Pods of an older template count only after
+ * the newest is applied, because a held update may be waiting for this delete.
  */
 function isUsing(moment: Moment, target: number, wanted: string | undefined): boolean {
   if (moment.isGone) return false;

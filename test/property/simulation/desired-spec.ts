@@ -9,7 +9,10 @@ import {
 import type { ObjectId } from "../../../src/core/model/object/object-id.ts";
 import { idFrom } from "../../support/plan/graph-builders.ts";
 
-/** Two kinds whose pods are not visible to the agent, and two whose pods are. */
+/**
+ * The simulated kinds. The agent sees the pods of StatefulSets and Deployments, but not those of
+ * the Elastic kinds.
+ */
 export type SimKind = "Elasticsearch" | "Kibana" | "StatefulSet.apps" | "Deployment.apps";
 
 /** The identity of a simulated object. */
@@ -81,7 +84,7 @@ export function manifestOf(role: Role, wish: DesiredSpec, roles: readonly Role[]
   return { id, apiVersion, body, location: { file: "stack.yaml", line: 1, column: 1 } };
 }
 
-/** The first lockstep edge that a built-in reference field can express. */
+/** Finds the target of the first lockstep edge that a built-in reference field can express. */
 function referenceOf(role: Role, wish: DesiredSpec, roles: readonly Role[]): number | undefined {
   if (role.kind !== "Kibana") return undefined;
   return wish.edges.find(

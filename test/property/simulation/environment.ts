@@ -52,7 +52,7 @@ export function operateAll(stage: SimEnvironment): void {
   }
 }
 
-/** Nothing is left for the agent to write. */
+/** Whether nothing is left for the agent to write. */
 export function isAllWritten(stage: SimEnvironment): boolean {
   return stage.server.objects.every((each) => isWritten(stage, each));
 }
@@ -76,7 +76,7 @@ function desiredSpecOf({ commits }: SimEnvironment, { role }: SimObject): Desire
 
 export function someObject({ dice, server }: SimEnvironment): SimObject {
   const [first, ...rest] = server.objects;
-  if (first === undefined) throw new Error("a story without objects");
+  if (first === undefined) throw new Error("a scenario without objects");
   return dice.pick([first, ...rest]);
 }
 
@@ -88,7 +88,7 @@ export function commitSome(stage: SimEnvironment, asked: CommitOptions): void {
   say(() => `commit ${briefCommit(commit, server.objects)}`);
 }
 
-/** A random commit. Most are satisfiable, some never get ready, and a few are empty. */
+/** Adds a random commit. Most are satisfiable, some never get ready, and a few are empty. */
 export function commitAny(stage: SimEnvironment): void {
   const what = stage.dice.int(100);
   const isGood = stage.dice.chance(0.6);
@@ -122,15 +122,15 @@ export function editExternally(stage: SimEnvironment): void {
     if (dice.chance(0.5)) createAnother(stage, object);
   } else if (dice.chance(0.25)) {
     server.remove(object, { isForeground: dice.chance(0.5) });
-    say(() => `somebody deletes ${name}`);
+    say(() => `a user deletes ${name}`);
   } else {
     const patch = drawEdit(dice, object.role);
     server.edit(object, patch);
-    say(() => `somebody edits ${name}: ${JSON.stringify(patch)}`);
+    say(() => `a user edits ${name}: ${JSON.stringify(patch)}`);
   }
 }
 
-/** Random objects, or one object and its dependencies. */
+/** Chooses random objects, or one object and its dependencies. */
 function chooseSeveral({ commits, dice, server }: SimEnvironment): readonly SimObject[] {
   const { objects } = server;
   if (dice.chance(0.5)) return objects.filter(() => dice.chance(0.6));
@@ -158,7 +158,7 @@ export function rollBackPair(stage: SimEnvironment): boolean {
   const [dependent, target] = dice.pick([first, ...rest]);
   if (dependent.live === undefined) return false;
   const older = 1 + dice.int(readSpec(dependent.live).version - 1);
-  say(() => `somebody takes o${dependent.role.index} and o${target.role.index} back to ${older}`);
+  say(() => `a user takes o${dependent.role.index} and o${target.role.index} back to ${older}`);
   target.isSilent ||= dice.chance(0.3);
   for (const object of [dependent, target]) {
     server.edit(object, editVersion(object.role, older));
@@ -172,7 +172,7 @@ function setVersions(stage: SimEnvironment): void {
   const version = drawVersion(dice);
   const some = chooseSeveral(stage).filter(({ live }) => live !== undefined);
   for (const object of some) server.edit(object, editVersion(object.role, version));
-  say(() => `somebody sets ${some.map(({ role }) => `o${role.index}`).join(" ")} to ${version}`);
+  say(() => `a user sets ${some.map(({ role }) => `o${role.index}`).join(" ")} to ${version}`);
   if (dice.chance(0.5)) return;
   // The rollout finishes before the agent's next pass.
   for (const object of some) carryOut(stage, object);
@@ -195,7 +195,7 @@ function createAnother({ commits, dice, say, server }: SimEnvironment, object: S
   const roles = server.objects.map((each) => each.role);
   const { body } = manifestOf(role, { ...wish, version: drawVersion(dice) }, roles);
   server.put(object, applyObject(undefined, body, "kubectl"));
-  say(() => `somebody creates o${role.index}: ${briefObject(object)}`);
+  say(() => `a user creates o${role.index}: ${briefObject(object)}`);
 }
 
 /** Toggles a fault: a stuck operator, a silent operator, or pods that do not terminate. */
@@ -208,8 +208,9 @@ export function disruptOperator(stage: SimEnvironment): void {
 }
 
 /**
- * `9.2.0 r2-0-good x2 [1+x 2.] 3/4 says 9.1.0 Ready`: `+` is a ready pod, `.` an unready one, and
- * `x` a terminating one.
+ * Formats an object for the trace, such as `9.2.0 r2-0-good x2 [1+x 2.] 3/4 reports 9.1.0 Ready`:
+ * revision, replicas, pods by minor version, observed and current generation, and status. `+` marks
+ * a ready pod, `.` an unready one, and `x` a terminating one.
  */
 function briefObject(object: SimObject): string {
   const { live } = object;
@@ -218,19 +219,19 @@ function briefObject(object: SimObject): string {
   const pods = podsOf(object).map(
     (pod) => `${pod.version}${pod.isReady ? "+" : "."}${pod.isGoing ? "x" : ""}`,
   );
-  return `${isTerminating(live) ? "ending " : ""}${revision} x${replicas} [${pods.join(" ")}] ${briefStatus(live)}`;
+  return `${isTerminating(live) ? "terminating " : ""}${revision} x${replicas} [${pods.join(" ")}] ${briefStatus(live)}`;
 }
 
 function briefStatus(live: JsonObject): string {
   const observed = numberAt(live, "status", "observedGeneration") ?? "-";
   const said = textAt(live, "status", "version") ?? "-";
-  return `${observed}/${generationOf(live) ?? "-"} says ${said} ${textAt(live, "status", "phase") ?? ""}`;
+  return `${observed}/${generationOf(live) ?? "-"} reports ${said} ${textAt(live, "status", "phase") ?? ""}`;
 }
 
 function briefCommit(commit: Commit, objects: readonly SimObject[]): string {
   const wishes = commit.edits.map((wish, index) => {
     const kind = objects[index]?.role.kind ?? "";
-    if (wish === undefined) return `o${index} ${kind} not there`;
+    if (wish === undefined) return `o${index} ${kind} absent`;
     const edges = wish.edges.map(({ target, gate, from, to }) =>
       gate === "range" ? `o${target}@${from}-${to}` : `o${target}@${gate}`,
     );
@@ -240,7 +241,7 @@ function briefCommit(commit: Commit, objects: readonly SimObject[]): string {
   return `${commit.revision.slice(0, 6)}: ${wishes.join("; ")}`;
 }
 
-/** The final commit, which can be reached from the running versions. */
+/** Adds the final commit, which is reachable from the running versions. */
 export function commitLast(stage: SimEnvironment): void {
   const running = stage.server.objects.map((each) => ceilAt(momentOf(each, 0)));
   commitSome(stage, { isSatisfiable: true, isGood: true, running });

@@ -33,7 +33,11 @@ export class FaultInjector {
     this.#refusing = this.#refusing === undefined ? key : undefined;
   }
 
-  /** @throws {Killed} The request is then lost, served without a response, or served later. */
+  /**
+   * Kills the process if its time has come. The request is then lost, served without a response, or
+   * served later.
+   * @throws {Killed}
+   */
   mayDie(line: RequestLine, port: { isDead: boolean }): void {
     if (!this.#isTimeToDie(line)) return;
     this.#killIn = undefined;
@@ -44,16 +48,19 @@ export class FaultInjector {
     throw new Killed();
   }
 
-  /** @throws {ClusterError} */
+  /**
+   * Rejects the request if writes of its object are set to fail.
+   * @throws {ClusterError}
+   */
   mayRefuse({ verb, key }: RequestLine): void {
     if (key !== this.#refusing || !REFUSED.has(verb)) return;
     const isFinal = verb !== "dry-run" && this.#dice.chance(0.5);
-    throw new ClusterError(isFinal ? "invalid" : "throttled", `${key}: refused by the play`);
+    throw new ClusterError(isFinal ? "invalid" : "throttled", `${key}: injected failure`);
   }
 
   /**
-   * Deletes are rare, so each has its own chance of a kill. Otherwise a kill would hardly ever hit
-   * one.
+   * Whether to kill the process at this request. Deletes have an extra chance, because they are too
+   * rare to be hit otherwise.
    */
   #isTimeToDie({ verb }: RequestLine): boolean {
     if (verb === "delete" && !this.isCalm && this.#dice.chance(0.15)) return true;

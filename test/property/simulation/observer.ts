@@ -24,7 +24,7 @@ export interface Moment {
   readonly oldTargets: readonly number[];
 }
 
-/** What Git wants of an object. */
+/** The version and revision of an object in Git. */
 export interface Wanted {
   readonly version: number;
   readonly revision: string;
@@ -43,9 +43,15 @@ export interface ObservedWrite {
   readonly dependents: readonly SimObject[];
   readonly target: (index: number) => SimObject | undefined;
   readonly wanted: (index: number) => Wanted | undefined;
-  /** When the agent last read the object before the write. It cannot know of later changes. */
+  /**
+   * The server's serial number when the agent last read an object. The agent cannot have seen later
+   * changes.
+   */
   readonly readAt: (object: SimObject) => number;
-  /** The write changes what the agent last applied, so all gates count, not only the skew rule. */
+  /**
+   * The write differs from the agent's last apply, so all gates are checked, not only the skew
+   * rule.
+   */
   readonly isChange: boolean;
 }
 
@@ -71,7 +77,7 @@ export class Observer {
   judge(write: ObservedWrite): readonly string[] {
     const { version } = write;
     const name = nameOf(write.object);
-    // The last state is the result of this write, so it cannot excuse the write.
+    // Excludes the state that this write produced, which must not excuse the write.
     const before = this.since(write.object, write.readAt(write.object)).filter(
       ({ serial }) => serial <= write.before.serial,
     );
@@ -120,7 +126,7 @@ export class Observer {
       const isExcused = edge.gate !== "range" && isGoingDown;
       return isExcused || since.some((each) => isOpen(edge, each, wanted?.revision))
         ? []
-        : [`goes although ${nameOf(target)} is not ${edge.gate}`];
+        : [`is applied although ${nameOf(target)} is not ${edge.gate}`];
     });
   }
 
@@ -137,8 +143,7 @@ function isOpen(edge: SimEdge, moment: Moment, wanted: string | undefined): bool
   switch (edge.gate) {
     case "exists":
       return true;
-    // Versions are checked by the skew rule. This checks only that the target's own change comes
-    // first.
+    // The skew rule checks versions. This only checks that the target's own change has rolled out.
     case "lockstep":
     case "rolled-out":
       return moment.isSettled && (wanted === undefined || moment.revision === wanted);

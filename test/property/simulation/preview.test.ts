@@ -9,7 +9,7 @@ import { keyFrom } from "../../support/plan/snapshot-builder.ts";
 import { runs } from "../../support/runner/property-runs.ts";
 
 const NAMES = ["a", "b", "c", "d", "e", "f"] as const;
-/** More than any generated state needs. A stack that never settles fails the test. */
+/** The pass limit of a sync. No generated state needs this many, so reaching it fails the test. */
 const PASSES_MAX = 30;
 
 interface Entry {
@@ -69,14 +69,14 @@ function edit(fake: FakeStack, made: readonly Edit[]): void {
   });
 }
 
-/** Passes until one has nothing to do. */
+/** Runs passes until one does not requeue. */
 async function sync(fake: FakeStack): Promise<void> {
   for (let made = 0; made < PASSES_MAX; made += 1) {
     await fake.stack.source.fetch();
     const { requeues } = await fake.stack.pass();
     if (!requeues) return;
   }
-  throw new Error("the stack never rests");
+  throw new Error("the stack never settles");
 }
 
 /** The ids of the objects that a preview would write, now or when their gates open. */
@@ -91,8 +91,8 @@ function plannedIn(status: StackStatus): readonly string[] {
 }
 
 /**
- * Objects that wait, directly or indirectly, for something that does not exist. No sync will write
- * them.
+ * Finds objects that wait, directly or indirectly, for something that does not exist. No sync will
+ * write them.
  */
 function findStuck({ objects, orphans }: StackStatus): ReadonlySet<string> {
   const kept = orphans.filter(({ reason }) =>

@@ -1,6 +1,6 @@
 /** All randomness of a scenario, determined by its seed. */
 export interface Random {
-  /** A whole number in [0, below). */
+  /** An integer from 0 up to, but excluding, `below`. */
   int(below: number): number;
   chance(probability: number): boolean;
   pick<Item>(items: readonly [Item, ...Item[]]): Item;
@@ -16,7 +16,7 @@ export function seededRandom(seed: number): Random {
     state ^= state << 5;
     return (state >>> 0) / 2 ** 32;
   }
-  // The first numbers of neighbouring seeds are alike.
+  // Discards the first numbers, which are similar for neighbouring seeds.
   for (let round = 0; round < 8; round += 1) next();
   return {
     int: (below) => Math.floor(next() * below),

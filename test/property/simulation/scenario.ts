@@ -52,8 +52,8 @@ const ROUNDS_MAX = 150;
 const MOVES_MAX = { step: 30, request: 14 } as const;
 
 /**
- * The probability of running a pass when nothing is left to write. Such a pass is as slow as any
- * other, but finds few bugs.
+ * The probability of running a pass when nothing is left to write. Idle passes are as slow as
+ * others, but find few bugs.
  */
 const IDLE_PASS = 0.2;
 
@@ -135,8 +135,8 @@ export class Scenario {
   }
 
   /**
-   * Runs a pass only if the real loop would. There is no schedule, which would hide a missing
-   * trigger.
+   * Runs a pass only if the real loop would. There are no scheduled passes, because they would hide
+   * a missing trigger.
    */
   async #passIfTriggered(): Promise<void> {
     this.#clock.ringDue();
@@ -169,7 +169,7 @@ export class Scenario {
 
   #holder(): SimAgent {
     const [holder] = this.#agents;
-    if (holder === undefined) throw new Error("a story without an agent");
+    if (holder === undefined) throw new Error("a scenario without an agent");
     return holder;
   }
 
@@ -224,7 +224,7 @@ export class Scenario {
     this.#hazards.mayRefuse(line);
   }
 
-  /** Between two requests of a pass. */
+  /** Injects a random event between two requests of a pass. */
   #meanwhile({ key }: RequestLine, agent: SimAgent): void {
     const what = this.#dice.int(9);
     this.#stage.say(() => "  meanwhile:");
@@ -256,7 +256,10 @@ export class Scenario {
     await this.#getInSync();
   }
 
-  /** A manual rollback after convergence. Git has not changed, so the agent must undo it. */
+  /**
+   * Rolls back by hand after convergence. Git has not changed, so the agent must revert the
+   * rollback.
+   */
   async #goBack(): Promise<void> {
     if (this.#witness.faults.length > 0 || !rollBackPair(this.#stage)) return;
     for (let step = 0; step < 6; step += 1) {
@@ -283,7 +286,7 @@ export class Scenario {
   }
 
   #calmDown(): void {
-    this.#stage.say(() => "the end begins");
+    this.#stage.say(() => "faults stop");
     this.#hazards.calmDown();
     for (const object of this.#server.objects) {
       object.isStuck = false;

@@ -27,9 +27,9 @@ export interface SimAgent {
   /** The objects whose field ownership this pass has transferred. */
   readonly transferred: Set<SimObject>;
   readonly source: SimSource;
-  /** Its active commit. */
+  /** The active commit. */
   commit: Commit | undefined;
-  /** Its last pass asked to be requeued. */
+  /** A pass has been requested, by a requeue or an event. */
   looksAgain: boolean;
   requeueAtMs: number | undefined;
 }
@@ -172,7 +172,7 @@ export function isTriggered(agent: SimAgent, nowMs: number): boolean {
   return looksAgain || (requeueAtMs !== undefined && requeueAtMs <= nowMs);
 }
 
-/** Whether the agent's status says that everything is rolled out, with nothing left to do. */
+/** Whether the agent's status shows everything as rolled out, and no pass is requested. */
 export function isAtRest({ looksAgain, stack }: SimAgent): boolean {
   return (
     !looksAgain &&

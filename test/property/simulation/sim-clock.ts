@@ -3,7 +3,7 @@ import type { ClockPort } from "../../../src/ports/clock-port.ts";
 /** The clock of a scenario. Timers fire only when the scenario runs them. */
 export class SimClock implements ClockPort {
   #nowMs = 1_000_000;
-  readonly #timers = new Set<{ readonly dueMs: number; readonly triggerFetch: () => void }>();
+  readonly #timers = new Set<{ readonly dueMs: number; readonly callback: () => void }>();
 
   now(): number {
     return this.#nowMs;
@@ -13,8 +13,8 @@ export class SimClock implements ClockPort {
     this.#nowMs += byMs;
   }
 
-  after(delayMs: number, ring: () => void): () => void {
-    const timer = { dueMs: this.#nowMs + delayMs, triggerFetch: ring };
+  after(delayMs: number, callback: () => void): () => void {
+    const timer = { dueMs: this.#nowMs + delayMs, callback };
     this.#timers.add(timer);
     return () => void this.#timers.delete(timer);
   }
@@ -26,7 +26,7 @@ export class SimClock implements ClockPort {
   ringDue(): void {
     for (const timer of [...this.#timers].filter(({ dueMs }) => dueMs <= this.#nowMs)) {
       this.#timers.delete(timer);
-      timer.triggerFetch();
+      timer.callback();
     }
   }
 }

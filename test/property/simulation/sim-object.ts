@@ -54,7 +54,7 @@ export function newObject(
   };
 }
 
-/** The pods of the present object, terminating ones too. */
+/** The pods of the current live object, including terminating ones. */
 export function podsOf({ live, pods }: SimObject): readonly SimPod[] {
   if (live === undefined) return [];
   const uid = uidOf(live);
@@ -67,7 +67,7 @@ export function isSettled(object: SimObject): boolean {
   return live !== undefined && !isTerminating(live) && isRunning(readSpec(live), podsOf(object));
 }
 
-/** Whether these pods are what a spec asks for. */
+/** Whether these pods match the spec and are ready. */
 export function isRunning(spec: LiveSpec, pods: readonly SimPod[]): boolean {
   const staying = pods.filter((pod) => !pod.isGoing);
   return (
@@ -78,7 +78,7 @@ export function isRunning(spec: LiveSpec, pods: readonly SimPod[]): boolean {
   );
 }
 
-/** The name contains the template and the owner, so that it can be derived from a pod. */
+/** The name of a pod's ReplicaSet, derived from its template revision and its owner. */
 export function replicaSetName(role: Role, pod: Pick<SimPod, "revision" | "ownerUid">): string {
   return `o${role.index}-${pod.revision.replaceAll(/[^a-z0-9]/g, "")}${pod.ownerUid}`;
 }

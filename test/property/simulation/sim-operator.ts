@@ -78,12 +78,15 @@ function start(object: SimObject, raw: SimPod, spec: LiveSpec): void {
   if (!spec.isBad) change(object, raw, { isReady: true });
 }
 
-/** A Deployment starts a new pod first. The other kinds stop an old one first. */
+/**
+ * The number of extra pods during a rollout. A Deployment starts a new pod first, and the other
+ * kinds stop an old one first.
+ */
 function surgeOf({ role }: SimObject): number {
   return role.kind === "Deployment.apps" ? 1 : 0;
 }
 
-/** A Deployment does not wait for terminating pods. The other kinds do. */
+/** Counts the pods that occupy a replica slot. Terminating pods count, except in a Deployment. */
 function countOf(
   object: SimObject,
   of: { readonly pods: readonly SimPod[]; readonly staying: readonly SimPod[] },

@@ -43,11 +43,11 @@ export interface PortHooks {
 export interface RequestLine {
   readonly verb: "read" | "list" | "dry-run" | "apply" | "patch" | "delete" | "probe";
   readonly key: string;
-  /** Serves the request although its response never arrives. */
+  /** Executes the request on the server, for cases in which the agent gets no response. */
   readonly send: () => void;
 }
 
-/** Requests that change something. */
+/** The verbs that change the cluster. */
 export const WRITES: ReadonlySet<RequestLine["verb"]> = new Set(["apply", "patch", "delete"]);
 
 /**
@@ -115,7 +115,10 @@ export class SimPort implements ClusterPort {
     return { object: send(), isCreated: false };
   }
 
-  /** Used only for objects that have no manifest. */
+  /**
+   * Returns the body without storing it. The agent calls this only for objects that have no
+   * manifest.
+   */
   async create({ body }: { body: JsonObject }): Promise<JsonObject> {
     return Promise.resolve(body);
   }
@@ -134,7 +137,7 @@ export class SimPort implements ClusterPort {
       const live = this.#server.read(key);
       const version = request.patch.find(({ path }) => path === "/metadata/resourceVersion")?.value;
       if (live === undefined || version !== resourceVersionOf(live)) {
-        throw new ClusterError("conflict", `${key}: is another by now`);
+        throw new ClusterError("conflict", `${key}: has changed`);
       }
       const after = patchOwners(live, request.patch);
       this.#server.patch(key, after);
@@ -156,7 +159,7 @@ export class SimPort implements ClusterPort {
     send();
   }
 
-  /** Each watch that does not lag catches up with the server and calls its handler. */
+  /** Updates each watch that is not lagging, and calls its handler. */
   deliver(): void {
     for (const following of this.followings) following.deliver();
   }

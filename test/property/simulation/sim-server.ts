@@ -26,7 +26,7 @@ export class SimServer {
   /** The agent's own objects. */
   readonly #others = new Map<ObjectKey, JsonObject>();
   #newest = 0;
-  /** Grows with each change of anything. */
+  /** A counter that increases with each change of a simulated object. */
   serial = 0;
   onChange: (object: SimObject) => void = () => undefined;
 
@@ -48,7 +48,7 @@ export class SimServer {
     return object === undefined ? this.#others.get(key) : object.live;
   }
 
-  /** Must be called after each change of an object. */
+  /** Records a change. It must be called after each change of an object. */
   touched(object: SimObject): void {
     this.serial += 1;
     if (object.live !== undefined) this.#note(object.live);
@@ -63,13 +63,13 @@ export class SimServer {
   apply(body: JsonObject, { isDryRun }: { readonly isDryRun: boolean }): JsonObject {
     const key = objectKey(idOf(body));
     const live = this.read(key);
-    if (isOutdated(live, body)) throw new ClusterError("conflict", `${key}: is another by now`);
+    if (isOutdated(live, body)) throw new ClusterError("conflict", `${key}: has changed`);
     const object = this.#byKey.has(key) ? applyObject(live, body) : replaceObject(live, body);
     if (!isDryRun && object !== live) this.#store(key, object);
     return object;
   }
 
-  /** Replaces an object whatever it was; `undefined` removes it. */
+  /** Replaces the live object unconditionally. `undefined` removes it. */
   put(object: SimObject, live: JsonObject | undefined): void {
     object.live = live;
     this.touched(object);
@@ -86,15 +86,15 @@ export class SimServer {
   }
 
   /**
-   * With foreground deletion, the object terminates until its pods are gone. Otherwise it is
-   * removed at once, and its pods later. A finalizer delays both.
+   * Deletes an object. With foreground deletion, it terminates until its pods are gone. Otherwise
+   * it is removed at once, and its pods later. A finalizer delays both.
    */
   remove(object: SimObject, { isForeground }: { readonly isForeground: boolean }): void {
     const { live } = object;
     if (live === undefined) return;
     if (!isForeground && !object.isFinalized) this.put(object, undefined);
     if (object.live === undefined || isTerminating(live)) return;
-    // An otherwise harmless edit gives it a newer resourceVersion.
+    // A harmless edit increases the resourceVersion.
     const marked = editObject(live, "kubectl", {
       metadata: { annotations: { "example.com/deleted": "yes" } },
     });
@@ -118,7 +118,7 @@ export class SimServer {
     const isOther = guard.uid !== "" && guard.uid !== uidOf(live);
     const isNewer =
       guard.resourceVersion !== "" && guard.resourceVersion !== resourceVersionOf(live);
-    if (isOther || isNewer) throw new ClusterError("conflict", `${key}: is another by now`);
+    if (isOther || isNewer) throw new ClusterError("conflict", `${key}: has changed`);
     this.remove(object, { isForeground: true });
   }
 
@@ -136,7 +136,7 @@ export class SimServer {
     return found;
   }
 
-  /** The kinds that hold objects with the label. */
+  /** The kinds that have objects with the label. */
   kindsOf(labelSelector: string): readonly string[] {
     const [label = "", value = ""] = labelSelector.split("=");
     const found = this.objects.flatMap(({ live }) =>
@@ -180,7 +180,10 @@ function keyed(object: JsonObject): Keyed {
 }
 
 const bodies = new WeakMap<SimPod, Keyed>();
-/** Cached per list of pods, because most lists do not change between passes. */
+/**
+ * The Pod objects for each list of pods. They are cached because most lists do not change between
+ * passes.
+ */
 const bodiesOfAll = new WeakMap<readonly SimPod[], readonly Keyed[]>();
 
 function podBodies({ role, pods }: SimObject): readonly Keyed[] {
@@ -195,7 +198,7 @@ function podBodies({ role, pods }: SimObject): readonly Keyed[] {
   return made;
 }
 
-/** Whether an object has the label, with that value where one is wanted. */
+/** Whether an object has the label, and the value if one is given. */
 function isLabelled(object: JsonObject, label: string, value: string | undefined): boolean {
   const found = labelOf(object, label);
   return value === undefined ? found !== undefined : found === value;

@@ -10,9 +10,8 @@ import { isHidden, type LiveSpec, readSpec, versionText } from "./desired-spec.t
 import { isRunning, podsOf, type SimObject, type SimPod } from "./sim-object.ts";
 
 /**
- * Writes the status from the operator's view, which may soon be stale. A hasty operator reports the
- * new generation with the old health, so only the version shows the rollout.
- *
+ * Writes the status from the operator's view, which may be stale. With `reportsEarly`, it has the
+ * new generation and the old health, so only the version shows the rollout.
  * @returns The live object with that status.
  */
 export function writeStatus(
@@ -30,8 +29,8 @@ export function writeStatus(
 }
 
 /**
- * Only for kinds whose pods are not visible, and only while the reported version is the lowest
- * running one and differs from the new one.
+ * Whether the operator keeps its old status. This applies only to kinds whose pods are not visible,
+ * while the reported version is the lowest running one and differs from the new one.
  */
 function mayBeHasty(object: SimObject, before: JsonObject, { version }: LiveSpec): boolean {
   if (!object.isHasty || !isHidden(object.role)) return false;

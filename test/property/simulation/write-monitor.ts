@@ -56,11 +56,11 @@ export class WriteMonitor {
     const isGuarded = resourceVersionOf(request.body) !== "";
     const before = isGuarded ? now : nothingAt(now.serial);
     if (after === live && isGuarded) {
-      this.faults.push(`o${object.role.index}: written for nothing`);
+      this.faults.push(`o${object.role.index}: a write changed nothing`);
     }
     this.#judge(object, { before, body: request.body }, agent);
-    // The agent knows its own write, even without a read in this pass, but not an object that a
-    // user created since its snapshot.
+    // The agent has seen its own write, even without a read in this pass. It has not seen an object
+    // that a user created since its snapshot.
     if (isGuarded || live === undefined) agent.reads.set(object, this.#server.serial);
     return after;
   }
@@ -103,7 +103,7 @@ export class WriteMonitor {
       dependents: this.#dependentsOf(object, commit),
       target: (index) => this.#server.objects[index],
       wanted: (index) => wantedOf(commit, index),
-      // The agent knows its own writes since the read.
+      // The agent has also seen its own writes since the read.
       readAt: (other) =>
         Math.max(reads.get(other) ?? this.#server.serial, this.#writtenAt.get(other) ?? 0),
       isChange,
@@ -128,8 +128,8 @@ export class WriteMonitor {
 }
 
 /**
- * The last apply that the agent can know of. A killed process may not have recorded its last write,
- * and if the object is gone, no trace of that write remains.
+ * The last apply that is visible to the agent. A killed process may not have recorded its last
+ * write, and if the object is gone, no trace of that write remains.
  */
 function knownOf(
   last: Given | undefined,
