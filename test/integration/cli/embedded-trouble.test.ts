@@ -94,7 +94,7 @@ describe("the embedded cluster does not start", () => {
     await expect(openCluster(folder)).rejects.toMatchObject({
       code,
       message: expect.stringMatching(
-        `^The embedded cluster's state file .*state\\.jsonl has format ${version} from ${which} version of Lockstep, but this version reads format 1: remove it to start with an empty cluster, or use that version$`,
+        `^The embedded cluster's state file .*state\\.jsonl has format ${version} from ${which} version of Lockstep, but this version reads format 1: remove it to start with an empty cluster, or use that version\\.$`,
       ),
     });
     expect(await readFile(state)).toEqual(written);
@@ -110,7 +110,7 @@ describe("the embedded cluster does not start", () => {
     await expect(openCluster(folder)).rejects.toMatchObject({
       code: "state-damaged",
       message: expect.stringMatching(
-        /is corrupt at byte \d+: remove it to start with an empty cluster, or restore a backup$/,
+        /is corrupt at byte \d+: remove it to start with an empty cluster, or restore a backup\.$/,
       ),
     });
   });
