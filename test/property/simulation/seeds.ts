@@ -68,7 +68,8 @@ function numberFrom(name: "SIM_SEED" | "SIM_SEEDS"): number | undefined {
   const text = process.env[name];
   if (text === undefined) return undefined;
   const number = Number(text);
-  if (!Number.isInteger(number) || number < 0)
+  if (!Number.isInteger(number) || number < 0) {
     throw new Error(`${name} is not a non-negative integer`);
+  }
   return number;
 }
