@@ -19,7 +19,9 @@ const CHANGE = fc.record({
   app: NAME,
 });
 
-/** A workload selects the pods of `app` and uses the ConfigMap of that name. */
+/**
+ * Builds an object. A Deployment selects the pods of `app`, and uses the ConfigMap of that name.
+ */
 function objectOf(kind: string, name: string, app: string) {
   const selector =
     app === "c"

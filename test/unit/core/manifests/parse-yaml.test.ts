@@ -1,7 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { parseYaml } from "../../../../src/core/manifests/yaml/parser.ts";
 
-/** `<value as JSON>` or `<line>:<column> <error>` of each document, on one line. */
+/**
+ * Formats each document as JSON or as `<line>:<column> <error>`. `|` separates documents, and `&`
+ * errors.
+ */
 function brief(text: string): string {
   return [...parseYaml(text)]
     .map(({ value, problems }) =>
@@ -22,13 +25,13 @@ describe("parseYaml, values", () => {
   test.each([
     ["an empty text", "", ""],
     ["only a comment", "# nothing\n", ""],
-    ["quotes keep text", "[\"yes\", '1', ! 12, !!str 0644]", '["yes","1","12","0644"]'],
+    ["quoted scalars stay strings", "[\"yes\", '1', ! 12, !!str 0644]", '["yes","1","12","0644"]'],
     [
-      "tags decide over quotes",
+      "tags override quotes",
       '[!!int "0644", !!float "3", !!bool "yes", !!null ""]',
       "[420,3,true,null]",
     ],
-    ["words as keys", "y: 1\noff: 2", '{"true":1,"false":2}'],
+    ["booleans as keys", "y: 1\noff: 2", '{"true":1,"false":2}'],
     ["numbers as keys", "0644: a\n1.50: b\n-0: c", '{"0":"c","420":"a","1.5":"b"}'],
     ["keys without values", "{a, b: }", '{"a":null,"b":null}'],
     [
@@ -47,14 +50,14 @@ describe("parseYaml, values", () => {
     ["two document end markers", "a: 1\n...\n...\n", '{"a":1} | null'],
     ["a byte order mark", "\u{FEFF}a: 1", '{"a":1}'],
     ["a harmless directive", "%YAML 1.1\n---\na: y", '{"a":true}'],
-    ["a dangerous key", "__proto__: {a: 1}", '{"__proto__":{"a":1}}'],
+    ["the key __proto__", "__proto__: {a: 1}", '{"__proto__":{"a":1}}'],
     ["an alias", "a: &x {b: 1}\nc: *x", '{"a":{"b":1},"c":{"b":1}}'],
     ["an anchor that is used again", "a: &x 1\nb: &x 2\nc: *x", '{"a":1,"b":2,"c":2}'],
-    ["an anchor on nothing", "a: &x\nb: *x", '{"a":null,"b":null}'],
+    ["an anchor on an empty value", "a: &x\nb: *x", '{"a":null,"b":null}'],
     ["an alias as a key", "a: &x q\nb: {*x : 1}", '{"a":"q","b":{"q":1}}'],
     ["an anchor on a key", "&x a: 1\nb: *x", '{"a":1,"b":"a"}'],
     [
-      "a merge key, written keys win",
+      "explicit keys override a merge key",
       "a: &a {x: 1, z: 2}\nb: {<<: *a, x: 3}",
       '{"a":{"x":1,"z":2},"b":{"x":3,"z":2}}',
     ],
@@ -165,7 +168,7 @@ describe("parseYaml, positions", () => {
     [0, ["none"], "2:1"],
     [1, ["z", "y"], "7:1"],
     [1, ["m", "y"], "8:1"],
-  ])("document %i, %j → %s", (index, steps, want) => {
+  ])("in document %i, the path %j is at %s", (index, steps, want) => {
     const place = [...parseYaml(text)][index]?.positionOf(steps);
     expect(`${String(place?.line)}:${String(place?.column)}`).toBe(want);
   });

@@ -15,7 +15,7 @@ import {
   objectStatus,
 } from "../../../support/documents/status-builder.ts";
 
-/** GitHub shows no diff of a larger file. */
+/** The largest file for which GitHub shows a diff. */
 const MARKDOWN_BYTES_MAX = 500_000;
 /** Half of the largest file that Gitea's API serves by default. */
 const JSON_BYTES_MAX = 5_000_000;

@@ -5,11 +5,14 @@ import { planAdoption } from "../../../../../src/core/drift/adopt/plan.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
 import { FILE, HEAD, manifestsOf } from "../../../../support/adopt/adopt-text.ts";
 
-/** The object's index, a key of its `m` (or all of `m`), and the live value. */
+/**
+ * An edit: the object's index, a key of its map `m` (or undefined for all of `m`), and the live
+ * value.
+ */
 type Asked = readonly [object: number, name: string | undefined, live: Json];
 
 interface Edited extends EditedParts {
-  /** The characters that were parsed. */
+  /** The number of characters that were parsed. */
   readonly read: number;
   readonly count: number;
 }

@@ -18,6 +18,7 @@ function clockText(ms: number): string {
   return `${Math.floor(ms / MINUTE_MS)}:${String(Math.floor((ms % MINUTE_MS) / 1000)).padStart(2, "0")}`;
 }
 
+/** Formats a fight as `<revert times> | <contested periods>`. */
 function briefPlay({ reverts, contested }: FightResult): string {
   const spans = contested.map(([from, to]) => `${clockText(from)}-${clockText(to)}`).join(" ");
   return `${reverts.map(clockText).join(" ")} | ${spans}`;
@@ -101,7 +102,7 @@ describe("with the default rules, five reverts are immediate and later ones wait
       until: HOUR_MS,
       played: "0:00 0:15 0:30 0:45 1:00 | 1:00-end",
     },
-  ])("$opponent", ({ moves, rules, until, played }) => {
+  ])("$title", ({ moves, rules, until, played }) => {
     expect(briefPlay(simulateFight(moves, until ?? 20 * MINUTE_MS, rules))).toBe(played);
   });
 

@@ -13,9 +13,9 @@ known.addValues("billing", new Set(["from/a/sops/file"]));
 const secrets = new SecretValues([], { known, stack: "shop" });
 
 test.each([
-  ["a short value of its own", "pin 4711", true],
-  ["seven characters of another stack", "1234567", false],
-  ["eight characters of another stack", "is pässw0rd!", true],
+  ["a short secret of this stack", "pin 4711", true],
+  ["a seven-character secret of another stack", "1234567", false],
+  ["an eight-character secret of another stack", "is pässw0rd!", true],
   ["a value in base64", btoa("from/a/sops/file"), true],
   ["a value in a URL", "?q=from%2Fa%2Fsops%2Ffile", true],
   ["the password of a URL", "inside-a-url", true],
