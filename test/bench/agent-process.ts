@@ -9,7 +9,7 @@ const WAIT_MS_MAX = 20 * 60_000;
 
 export interface AgentOptions {
   readonly main: string;
-  /** Holds agent.config.yaml. */
+  /** The folder that holds agent.config.yaml. */
   readonly folder: string;
   readonly probesPort: number;
   readonly profilePrefix: string | undefined;
@@ -39,21 +39,23 @@ export class AgentProcess {
     this.#exit = once(this.#child, "exit");
   }
 
-  /** Since the process started. */
+  /** The CPU time and peak memory since the process started. */
   async usage(request = {}): Promise<Usage> {
     this.#child.send(request, () => undefined);
     const [usage] = await this.whileAlive(once(this.#child, "message"));
     return usage;
   }
 
-  /** Starts a new CPU profile. The one so far is saved if it is given a name. */
+  /** Starts a new CPU profile. The previous profile is saved if `name` is given. */
   async cutProfile(name?: string): Promise<void> {
     const prefix = this.#options.profilePrefix;
     if (prefix === undefined) return;
     await this.usage({ restartProfile: true, profileFile: name && `${prefix}-${name}.cpuprofile` });
   }
 
-  /** Fails with the end of the agent's log if it exits first, or if the wait is too long. */
+  /**
+   * Awaits `work`. Throws with the end of the agent's log if the agent exits first, or on timeout.
+   */
   async whileAlive<Result>(work: Promise<Result>): Promise<Result> {
     const timeout = delay(WAIT_MS_MAX, undefined, { ref: false });
     const ended = Promise.race([this.#exit, timeout]).then(() => undefined);

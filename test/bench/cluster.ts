@@ -22,13 +22,13 @@ export interface Scenario extends Pick<AgentOptions, "main" | "profilePrefix"> {
   readonly repository: string;
 }
 
-/** An API server without controllers, whose load would blur the figures. */
+/** An API server without controllers, whose load would distort the measurements. */
 export class BenchCluster {
   readonly address: ClusterAddress;
   readonly admin: KubeClient;
   readonly #agents: AgentProcess[] = [];
 
-  /** Every first sync gets an empty server, warmed up by dry runs. */
+  /** Runs `work` against a new, empty server that was warmed up by dry runs. */
   static async use<Result>(work: (cluster: BenchCluster) => Promise<Result>): Promise<Result> {
     const plane = await startControlPlane({ hasControllers: false });
     const cluster = new BenchCluster(plane.address);

@@ -6,22 +6,22 @@ import { manifest } from "../support/plan/graph-builders.ts";
 import { appliedAt, NEW, OLD, snapshotOf } from "../support/plan/snapshot-builder.ts";
 import { median } from "./median.ts";
 
-/** What one size of a stack costs, in milliseconds. */
+/** The planning times for one stack size, in milliseconds. */
 export interface PlanFigures {
   readonly objects: number;
   readonly edges: number;
   readonly graph: number;
-  /** Of a commit that changes every object. */
+  /** The time to plan a commit that changes every object. */
   readonly change: number;
-  /** When nothing changed since the last look. */
+  /** The time to plan when nothing has changed. */
   readonly converged: number;
 }
 
-/** Edges of each object, to objects before it, spread over the stack. */
+/** The number of dependencies per object. Their targets are spread over the earlier objects. */
 const EDGES_EACH = 3;
 const ROUNDS = 3;
 
-/** Plans of stacks of several sizes: the pure decision, without requests. */
+/** Times the planner alone, without requests, for each stack size. */
 export function measurePlans(sizes: readonly number[]): readonly PlanFigures[] {
   return sizes.map(measurePlan);
 }
@@ -49,7 +49,7 @@ function timeOf(work: () => unknown): number {
     work();
     return performance.now() - begin;
   });
-  // The first one warms up.
+  // The first round is a warm-up.
   return median(times.slice(1));
 }
 

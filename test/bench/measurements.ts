@@ -34,7 +34,7 @@ interface Running extends Run {
 }
 
 const SAMPLES = 11;
-/** One minute, so that every sample has one scheduled poll of the repository. */
+/** One minute of updates, so that every sample includes one scheduled poll of the repository. */
 const STATUS_UPDATES = 300;
 const STATUS_INTERVAL_MS = 200;
 
@@ -109,7 +109,10 @@ async function statusLoad({ cluster, agent, size }: Running): Promise<string> {
   return `${((100 * cpuMs) / (performance.now() - start)).toFixed(1)}% (CPU ${seconds(cpuMs)})`;
 }
 
-/** Each edit hits another object, because repeated edits of one are slowed down as a fight. */
+/**
+ * Measures the time from an edit to its revert. Each edit targets another object, because repeated
+ * edits are backed off as a fight.
+ */
 async function reverts(running: Running): Promise<string> {
   return latency(running, async (file, sample) => {
     const name = `app-${file}-${1 + (sample % 7)}`;
@@ -122,7 +125,10 @@ async function reverts(running: Running): Promise<string> {
   });
 }
 
-/** The commit is written beforehand, so that the time starts with the move of the branch. */
+/**
+ * Measures the time from a commit to its apply. The commit is written beforehand, so timing starts
+ * when the branch moves.
+ */
 async function commits(running: Running): Promise<string> {
   const { repository, size } = running;
   return latency(running, async (file, sample) => {
@@ -136,12 +142,15 @@ async function commits(running: Running): Promise<string> {
 }
 
 interface Change {
-  /** The name of a ConfigMap and its `mode`. */
+  /** The watch event to wait for: a ConfigMap's name and its `mode`. */
   readonly awaited: string;
   readonly trigger: () => Promise<unknown>;
 }
 
-/** The CPU time includes what the agent does after the write, until it is idle again. */
+/**
+ * Measures the median time until the agent reacts to a change. The CPU time is counted until the
+ * agent is idle again.
+ */
 async function latency(
   { cluster, agent, size }: Running,
   prepare: (file: number, sample: number) => Promise<Change>,

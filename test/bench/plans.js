@@ -1,4 +1,4 @@
-// `npm run bench:plans`. As `bench.js`, without a cluster.
+// Entry point of `npm run bench:plans`.
 import { join } from "node:path";
 import { runnerImport } from "vite";
 

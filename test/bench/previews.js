@@ -1,4 +1,4 @@
-// `npm run bench:previews`.
+// Entry point of `npm run bench:previews`.
 import { join } from "node:path";
 import { runnerImport } from "vite";
 

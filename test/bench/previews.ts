@@ -67,7 +67,10 @@ async function measure(shop: Awaited<ReturnType<typeof openPreviewedStack>>): Pr
   }
   for (const pull of pulls) await shop.previewOf(pull);
 
-  /** The second push is previewed only after a whole round over all pull requests. */
+  /**
+   * Counts the renders of unchanged pull requests. It pushes twice, because the second push is
+   * previewed only after a full round.
+   */
   async function countOtherRenders(label: string): Promise<number> {
     const before = shop.countRenders();
     await push(`${label}-1`);

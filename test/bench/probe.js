@@ -23,7 +23,10 @@ process.on("message", ({ restartProfile, profileFile }) => {
 process.on("disconnect", () => process.exit(1));
 process.channel.unref();
 
-/** On Linux, maxRSS starts at the size of the parent process. */
+/**
+ * The peak resident memory. It prefers /proc, because on Linux maxRSS starts at the size of the
+ * parent process.
+ */
 function peakKiB() {
   if (!existsSync("/proc/self/status")) return process.resourceUsage().maxRSS;
   return Number(/VmHWM:\s*(\d+)/.exec(readFileSync("/proc/self/status", "utf8"))[1]);

@@ -1,4 +1,4 @@
-// `npm run bench:render`. As `bench.js`, without a cluster.
+// Entry point of `npm run bench:render`.
 import { join } from "node:path";
 import { runnerImport } from "vite";
 

@@ -149,7 +149,7 @@ async function timed<Result>(work: () => Promise<Result>): Promise<readonly [num
   return [performance.now() - startMs, result];
 }
 
-/** One Deployment in each file, beside the files of other teams. */
+/** A repository with one Deployment per file, and many unrelated files. */
 function filesFor(tool: Tool, objects: number): Record<string, string> {
   const names = Array.from({ length: objects }, (_, index) => `web-${index}`);
   const resources = "{ requests: { cpu: 100m, memory: 64Mi } }";

@@ -37,7 +37,7 @@ export async function watchObjects(
       see({ type: textAt(event, "type") ?? "", object: objectAt(event, "object") ?? {} });
     }
   });
-  // Closing the connection is this watch's only end.
+  // Stopping the watch closes the connection, which is reported as an error.
   answer.body.on("error", () => {});
   return () => {
     void agent.destroy();

@@ -8,11 +8,11 @@ export const OBJECTS_PER_FILE = 10;
 export interface Size {
   readonly label: string;
   readonly stacks: number;
-  /** Of all stacks together. */
+  /** The number of files in all stacks together. */
   readonly files: number;
 }
 
-/** `4000` is one stack of 4,000 objects, and `200x20` is 200 stacks of 20. */
+/** Parses a size: `4000` is one stack of 4,000 objects, and `200x20` is 200 stacks of 20. */
 export function parseSize(label: string): Size {
   const [, stacks = "1", objects] = /^(?:([1-9]\d*)x)?([1-9]\d*0)$/.exec(label) ?? [];
   if (objects === undefined) {

@@ -22,7 +22,7 @@ async function remove(to: Actor, query: string, body?: object): Promise<void> {
   await to.send({ method: "DELETE", path: `${MAPS}?${query}`, text });
 }
 
-/** Walks through the pages of a list. */
+/** Requests every page of a list. */
 async function walk(to: Actor, query: string): Promise<void> {
   const first = await get(to, query);
   let token = textAt(first, "metadata", "continue") ?? "";

@@ -165,7 +165,10 @@ function typesOf(document: Json): Json {
   return Object.fromEntries(types.map(([name, schema]) => [name, typeFacts(schema)]));
 }
 
-/** The paths of subresources and of the deprecated watch endpoints are not documented. */
+/**
+ * Whether the embedded cluster documents this path. It omits subresources and the deprecated watch
+ * endpoints.
+ */
 function isOfObjects(path: string): boolean {
   return !path.includes("/watch/") && !/\}\/[a-z]+$/.test(path) && !path.endsWith("/");
 }

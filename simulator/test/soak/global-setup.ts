@@ -11,7 +11,7 @@ declare module "vitest" {
   }
 }
 
-/** Starts a real API server without controllers, so that only the test writes, and an embedded one beside it. */
+/** Starts a real and an embedded API server. Neither has controllers, so only the tests write. */
 export async function setup(project: TestProject): Promise<() => Promise<void>> {
   const plane = await startControlPlane({ hasControllers: false });
   const embedded = await startBareEmbedded();

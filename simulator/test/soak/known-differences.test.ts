@@ -25,8 +25,8 @@ const EVENT = {
 const STATUS = { subresources: { status: {} } };
 
 /**
- * One example for each row of the page. If one fails, the difference is gone: remove it here and on
- * the page.
+ * One example for each documented difference. If an example fails, the difference is gone: remove
+ * it here and in the docs.
  */
 const KNOWN: readonly Scenario[] = [
   scenario("admission: limit ranges are not applied to pods", async (to) => {

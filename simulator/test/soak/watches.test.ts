@@ -9,8 +9,8 @@ import { objectOf } from "./objects/widget-schema.ts";
 const MAPS = "/api/v1/namespaces/$ns/configmaps";
 const X = configMap({});
 /**
- * The embedded cluster keeps this many changes per kind. The real server has none from before the
- * kind was defined.
+ * The number of changes that the embedded cluster keeps per kind. The real server has none from
+ * before the kind was defined.
  */
 const CHANGES_MAX = 2000;
 

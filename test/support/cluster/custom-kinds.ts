@@ -12,7 +12,10 @@ export function freshGroup(): string {
   return `g${randomBytes(4).toString("hex")}.example.org`;
 }
 
-/** Serves a namespaced kind with any spec, unless another test already does. Its status, if any, has only conditions. */
+/**
+ * Installs the CRD of a namespaced kind with any spec, unless it exists. Its status, if any, has
+ * only conditions.
+ */
 export async function serveKind(
   kind: string,
   group: string,

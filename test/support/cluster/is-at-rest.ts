@@ -59,7 +59,7 @@ function isRolledOut(workload: JsonObject, pods: readonly JsonObject[]): boolean
   return isCounted && isCurrent && counts.every((field) => countAt(workload, field) === wanted);
 }
 
-/** Items of a list have no `kind`, so this checks the spec. */
+/** Whether the workload is a StatefulSet. It checks the spec, because list items have no `kind`. */
 function isSet({ spec }: JsonObject): boolean {
   return textAt(spec, "serviceName") !== undefined;
 }

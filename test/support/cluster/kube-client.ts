@@ -89,7 +89,7 @@ export class KubeClient {
     return this.#send({ method: "GET", path: await this.pathOf(target) });
   }
 
-  /** `undefined` when there is no such object. */
+  /** Like `get`, but returns `undefined` for a missing object. */
   async find(target: Target): Promise<JsonObject | undefined> {
     const answer = await this.request({ method: "GET", path: await this.pathOf(target) });
     if (answer.status === 404) return undefined;

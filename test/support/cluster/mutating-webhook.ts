@@ -23,7 +23,7 @@ const PROBE = "webhook-probe";
 export interface WebhookRule {
   readonly namespace: string;
   readonly apiGroup: string;
-  /** Plural. */
+  /** The plural resource name. */
   readonly resource: string;
   /** Returns the JSON patch for each create and update. */
   readonly mutate: (object: JsonObject) => readonly Json[];

@@ -8,7 +8,7 @@ import {
   textAt,
 } from "../../../src/core/model/object/json.ts";
 
-/** One request that the API server answered, as it logged it. */
+/** One request in the API server's audit log. */
 export interface AuditEntry {
   /** `get`, `list`, `watch`, `create`, `update`, `patch`, `delete`. */
   readonly verb: string;
@@ -24,7 +24,7 @@ export interface AuditEntry {
   readonly namespace: string;
   readonly name: string;
   readonly isDryRun: boolean;
-  /** HTTP status of the answer. */
+  /** The HTTP status of the response. */
   readonly code: number;
   /** The body of a write. `undefined` for reads and for patches that are not JSON objects. */
   readonly body: JsonObject | undefined;

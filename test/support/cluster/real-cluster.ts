@@ -6,7 +6,7 @@ import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { eventually } from "../runner/eventually.ts";
 import { KubeClient } from "./kube-client.ts";
 
-/** A test's own identity, which identifies its requests in the audit log. */
+/** A user reserved for one test, so that its requests can be found in the audit log. */
 export interface TestUser {
   readonly name: string;
   readonly kubeconfig: string;
@@ -22,7 +22,7 @@ export function describeReal(title: string, body: () => void): void {
 
 let cluster: ClusterAddress | undefined;
 
-/** Called before each test file; only the first call in a worker starts a control plane. */
+/** Starts this worker's control plane, unless it is running. Called before each test file. */
 export async function provideCluster(start: () => Promise<ClusterAddress>): Promise<void> {
   cluster ??= await start();
 }
@@ -37,7 +37,7 @@ export function realCluster(): ClusterAddress {
 
 let adminClient: KubeClient | undefined;
 
-/** A cluster administrator with a raw connection. Field managers are named per write. */
+/** A client with cluster administrator rights. Each write names its own field manager. */
 export function admin(): KubeClient {
   adminClient ??= new KubeClient(realCluster());
   return adminClient;

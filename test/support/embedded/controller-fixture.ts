@@ -26,13 +26,13 @@ export interface ControllerFixture {
   /** The internal errors that the controllers reported. */
   readonly defects: readonly unknown[];
   create(...objects: readonly JsonObject[]): void;
-  /** With a JSON merge patch. */
+  /** Applies a JSON merge patch. */
   patch(target: Target, patch: JsonObject): void;
   scale(target: Target, replicas: number): void;
   remove(target: Target, options?: JsonObject): void;
   get(target: Target): JsonObject | undefined;
   list(collection: Collection): readonly JsonObject[];
-  /** Ends the controllers and starts new ones, as after a crash. */
+  /** Stops the controllers and starts new ones, as after a crash. */
   restart(): void;
   stop(): void;
 }
@@ -40,7 +40,7 @@ export interface ControllerFixture {
 export interface Target {
   readonly apiVersion: string;
   readonly kind: string;
-  /** `shop` when left out, for kinds with namespaces. */
+  /** Defaults to `shop` for namespaced kinds. */
   readonly namespace?: string;
   readonly name: string;
 }
@@ -62,17 +62,15 @@ type WorldOptions = Partial<Pick<ControllerOptions, "scope">> & { readonly pace?
 const AGE_MS = 1_000;
 
 /**
- * Uids and generated names are counted from here, so that they differ from those of the bootstrap.
+ * The first counter value for uids and generated names, so that they differ from those of the
+ * bootstrap.
  */
 const GROWN_COUNT = 1_000_000;
 
-/**
- * The changes of the bootstrap, cached because repeating its requests would take most of the time
- * of most tests.
- */
+/** The store changes of the bootstrap. They are cached, because repeating its requests is slow. */
 let youth: readonly Change[] | undefined;
 
-/** With the namespaces `default` and `shop`, one second old. */
+/** Opens a cluster that is one second old and has the namespaces `default` and `shop`. */
 export function openControllerFixture(options: WorldOptions = {}): ControllerFixture {
   if (options.scope !== undefined) return raiseWorld(newWorld(), options);
   youth ??= changesOfYouth();
@@ -216,8 +214,8 @@ function worldOf(
 }
 
 /**
- * The pods of an app at a glance, by the tags of their images: `1.0.0 ++† 2.0.0 +.`. A `+` is a ready pod, `.` one that is not,
- * `!` one that is stuck, `†` one that is being deleted, `=` one that succeeded, `x` one that failed.
+ * Summarizes an app's pods by image tag: `1.0.0 ++† 2.0.0 +.`. Each pod is one symbol: `+` ready,
+ * `.` not ready, `!` stuck, `†` terminating, `=` succeeded, `x` failed.
  */
 export function briefPods(world: ControllerFixture, app: string): string {
   const marks = new Map<string, string>();
@@ -250,7 +248,7 @@ function markOf(pod: JsonObject): string {
   return isStuck ? "!" : ".";
 }
 
-/** `name: Type=Status Reason` of all conditions. */
+/** Summarizes each condition as `Type=Status Reason`. */
 export function briefConditions(object: JsonObject | undefined): string {
   return listAt(object, "status", "conditions")
     .map((each) =>

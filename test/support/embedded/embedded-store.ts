@@ -27,7 +27,7 @@ export function put(store: ObjectStore, key: string, data = ""): JsonObject {
   return store.put(place(key), configMap(key, data));
 }
 
-/** `shop/a=1@3`: key, data and version. */
+/** Summarizes an object as `key=data@resourceVersion`: `shop/a=1@3`. */
 export function briefObject(object: JsonObject | undefined): string {
   if (object === undefined) return "-";
   const namespace = textAt(object, "metadata", "namespace") ?? "";
@@ -76,7 +76,7 @@ export function filesOf(folder: string): string {
   return readdirSync(folder).toSorted().join(" ");
 }
 
-/** Code and message of what is thrown, `-` when nothing is. */
+/** The code and message of the error that `action` throws, or `-` if it succeeds. */
 export function refusalOf(action: () => unknown): string {
   try {
     action();

@@ -3,7 +3,10 @@ import {
   startEmbeddedCluster,
 } from "../../../simulator/src/embedded-cluster.ts";
 
-/** An embedded API server in memory, without the controllers that a real kube-apiserver does not have either. */
+/**
+ * Starts an in-memory embedded API server with only the controllers that are built into
+ * kube-apiserver.
+ */
 export async function startBareEmbedded(): Promise<EmbeddedCluster> {
   return startEmbeddedCluster({
     folder: undefined,

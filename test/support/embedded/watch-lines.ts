@@ -2,7 +2,7 @@ import { get } from "node:https";
 import type { ClusterAddress } from "../../../simulator/src/api/credentials/kubeconfig.ts";
 import { isJsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
 
-/** A watch that runs. */
+/** A running watch. */
 export interface WatchedLines {
   /** Resolves with the events in order when the watch ends: `ADDED a, DELETED b`. */
   readonly ended: Promise<string>;
@@ -10,7 +10,7 @@ export interface WatchedLines {
   seen(count: number): Promise<void>;
 }
 
-/** Begins a watch at a path with its query. */
+/** Starts a watch. `path` includes the query. */
 export function watchLines({ url, ca, token }: ClusterAddress, path: string): WatchedLines {
   const lines: string[] = [];
   const waiting: { readonly count: number; readonly done: () => void }[] = [];

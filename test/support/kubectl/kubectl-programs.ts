@@ -3,7 +3,7 @@ import { readdirSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { onPath, programPath } from "../real/programs.ts";
 
-/** One kubectl of the machine. */
+/** An installed kubectl. */
 export interface KubectlProgram {
   /** Such as `1.27`. */
   readonly version: string;
@@ -13,8 +13,8 @@ export interface KubectlProgram {
 const SIBLING = /^kubectl\.1\.(?<minor>\d+)$/;
 
 /**
- * The oldest and the newest kubectl of the machine: `kubectl.1.NN` beside the real file of the `kubectl` on the PATH, else
- * the pinned one alone.
+ * The oldest and newest `kubectl.1.NN` in the folder of the `kubectl` on the PATH. Without any, it
+ * returns the pinned kubectl.
  */
 export function findKubectls(): readonly KubectlProgram[] {
   const pinned = programPath("kubectl");

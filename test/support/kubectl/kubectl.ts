@@ -4,7 +4,7 @@ import { programPath } from "../real/programs.ts";
 
 const TIMEOUT_MS = 60_000;
 
-/** How `kubectl` ended. */
+/** The exit code and output of `kubectl`. */
 export interface KubectlResult {
   readonly code: number;
   readonly stdout: string;

@@ -64,7 +64,7 @@ async function openNamespace(cluster: KubeAddress, name: string): Promise<void> 
   }
 }
 
-/** A folder of programs in which `kubectl` is the given one. */
+/** Creates a PATH folder in which `kubectl` links to `path`. */
 async function linkProgram(folder: string, path: string): Promise<string> {
   const bin = join(folder, ".bin");
   await mkdir(bin);

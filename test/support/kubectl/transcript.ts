@@ -4,11 +4,11 @@ import { maskOutput } from "../cli/mask-output.ts";
 
 /** One command of a transcript. */
 export interface Step {
-  /** For the shell. */
+  /** A shell command. */
   readonly command: string;
   /**
-   * `$` is recorded from a real cluster. `%` is written, not recorded, for behaviour that the test
-   * cluster cannot show.
+   * `$` marks output recorded from a real cluster. `%` marks output that was typed in, for
+   * behaviour that the test cluster cannot show.
    */
   readonly prompt: "$" | "%";
   /** The comment lines before the command, with their `;`. */
@@ -19,7 +19,7 @@ export interface Step {
 
 /** The environment of a session. */
 export interface SessionContext {
-  /** Its working folder and home. */
+  /** The working and home folder. */
   readonly folder: string;
   /** The PATH, which has only kubectl and the system's programs. */
   readonly path: string;
@@ -29,8 +29,8 @@ export interface SessionContext {
 }
 
 /**
- * Each session has its own folder for temporary files, because sessions run concurrently and some
- * delete kubectl's leftovers.
+ * The session's folder for temporary files. It is not shared, because some sessions delete
+ * kubectl's leftovers.
  */
 export const TEMPORARY_FOLDER = ".tmp";
 
@@ -74,8 +74,8 @@ function parseOutput(lines: readonly string[]): Step["output"] {
 }
 
 /**
- * The expected output for a kubectl version. A version that was not recorded may match any recorded
- * one, step by step. `heard` is its actual output.
+ * The expected output for a kubectl version. For a version that was not recorded, the actual output
+ * may match any recorded version.
  */
 export function outputFor(
   turn: Step,
@@ -125,7 +125,7 @@ export async function runStep(command: string, place: SessionContext): Promise<r
       TMPDIR: join(place.folder, TEMPORARY_FOLDER),
       KUBECONFIG: place.kubeconfig,
       LC_ALL: "C",
-      // kubectl ends too soon to need garbage collection, which takes a fifth of its CPU time.
+      // kubectl exits too soon to need garbage collection, which takes a fifth of its CPU time.
       GOGC: "off",
     },
     stdio: ["ignore", "pipe", "pipe"],
@@ -157,7 +157,7 @@ async function endOf(
   });
 }
 
-/** Drops empty lines. */
+/** The non-empty lines. */
 function linesOf(text: string): readonly string[] {
   return text.split("\n").filter((line) => line !== "");
 }

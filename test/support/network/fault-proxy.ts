@@ -6,7 +6,10 @@ import { pipeline } from "node:stream";
 import type { KubeAddress } from "../cluster/kube-client.ts";
 import { makeCertificate } from "./make-certificate.ts";
 
-/** With `cut-response`, the server has carried the request out. With the others, it never sees the request. */
+/**
+ * A fault to inject. With `cut-response`, the server executes the request. With the others, it
+ * never receives it.
+ */
 export type Fault = "hang" | "throttle" | "fail" | "cut-request" | "cut-response";
 
 export interface FaultProxy {
@@ -15,7 +18,7 @@ export interface FaultProxy {
   target: KubeAddress;
   choose: (request: IncomingMessage) => Fault | undefined;
   readonly injected: readonly Fault[];
-  /** Ends hung requests and watches. */
+  /** Closes all connections, including hung requests and watches. */
   cutConnections(): void;
   close(): void;
 }

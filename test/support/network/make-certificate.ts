@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { makeCertificate as selfSigned } from "../../../simulator/src/api/credentials/certificate.ts";
 
-/** Makes a certificate for localhost and 127.0.0.1 in a folder; both files are PEM. */
+/** Writes a PEM certificate and key for localhost and 127.0.0.1 to a folder. */
 export async function makeCertificate(
   folder: string,
 ): Promise<{ readonly caFile: string; readonly keyFile: string }> {

@@ -12,7 +12,7 @@ export interface ScriptedApi {
   readonly url: string;
   /** `METHOD path` of each request so far. */
   readonly requests: readonly string[];
-  /** A client for it, closed with it when the test ends. */
+  /** A client for this server. Both are closed when the test ends. */
   readonly client: ApiClient;
   /** How often credentials were loaded. */
   loads(): number;
@@ -43,7 +43,6 @@ export async function startScriptedApi(answer: Answer): Promise<ScriptedApi> {
   return { url, requests, client, loads: () => loads };
 }
 
-/** Answers with JSON. */
 export function sendJson(
   response: ServerResponse,
   { status = 200, body, headers = {} }: JsonResponse,

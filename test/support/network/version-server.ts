@@ -13,7 +13,7 @@ type Handle = (request: IncomingMessage, response: ServerResponse) => void;
 /** A target outside the cluster: an HTTPS server on a free local port. */
 export interface VersionServer {
   readonly port: number;
-  /** PEM of its own certificate, for localhost and 127.0.0.1. */
+  /** The server's self-signed PEM certificate, for localhost and 127.0.0.1. */
   readonly ca: string;
   /** Path and credentials of each request: `/ Basic …`. */
   readonly requests: string[];
@@ -78,7 +78,7 @@ export function respondWithStatus(
   };
 }
 
-/** Keys of a Secret that describes a target outside the cluster. */
+/** Encodes values as the base64 `data` of a Secret. */
 export function secretData(keys: Readonly<Record<string, string>>): JsonObject {
   return Object.fromEntries(
     Object.entries(keys).map(([key, text]) => [key, Buffer.from(text, "utf8").toString("base64")]),

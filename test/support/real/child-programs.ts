@@ -4,7 +4,7 @@ import { closeSync, openSync } from "node:fs";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 
-/** Longest wait for a program to end after SIGTERM. */
+/** How long a program may take to exit after SIGTERM. */
 const GRACE_MS = 5_000;
 
 /** A program started by `ChildPrograms`. */
@@ -12,12 +12,12 @@ export interface ChildProgram {
   readonly name: string;
   readonly pid: number;
   hasEnded(): boolean;
-  /** SIGTERM, and SIGKILL after five seconds. */
+  /** Sends SIGTERM, and SIGKILL after five seconds. */
   stop(): Promise<void>;
 }
 
 /**
- * Child processes that share a temporary folder. `stop` ends them in reverse order and removes the
+ * Child processes that share a temporary folder. `stop` stops them in reverse order and removes the
  * folder. If this process is killed, a watchdog does the same.
  */
 export class ChildPrograms {
@@ -72,7 +72,7 @@ export class ChildPrograms {
     return text.split("\n").slice(-15).join("\n");
   }
 
-  /** Ends one program; the folder and the others stay. */
+  /** Stops one program, and keeps the folder. */
   async stopProgram(name: string): Promise<void> {
     await Promise.all(
       this.#children.filter((each) => each.name === name).map(async (each) => each.stop()),

@@ -26,7 +26,10 @@ export interface ControlPlanePlan {
 const SPARE_ADMINS = 2_000;
 const SPARE_USERS = 200;
 
-/** Makes the folder with the token file and the service account keys. */
+/**
+ * Chooses ports and tokens, and creates the folder with the token file, certificate and service
+ * account keys.
+ */
 export async function planControlPlane(): Promise<ControlPlanePlan> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-real-"));
   const [etcd = 0, peer = 0, apiPort = 0, schedulerPort = 0] = await freePorts(4);

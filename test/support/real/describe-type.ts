@@ -25,7 +25,9 @@ const KEYWORDS = [
 
 const GO_SCALARS: Readonly<Record<string, string>> = { string: "string", boolean: "bool" };
 
-/** What the table says of a type. `goFields` are the fields as `go-tools/go-fields` prints them. */
+/**
+ * Builds a type's row of the table. `goFields` are the fields as `go-tools/go-fields` prints them.
+ */
 export function describeType(schema: JsonObject, goFields: readonly JsonObject[]): TypeRow {
   const goField = new Map(goFields.map((field) => [textAt(field, "name"), field]));
   const fields = Object.entries(objectAt(schema, "properties") ?? {})
@@ -104,7 +106,10 @@ function zeroOf(go: JsonObject): "dropped" | "kept" | "shown" | "null" {
   return kind === "slice" || kind === "map" ? "null" : "shown";
 }
 
-/** How Go would name the type if it had no name of its own. */
+/**
+ * The Go type that a schema implies, such as `[]string`. The table stores only the Go types that
+ * differ from it.
+ */
 function goTypeOf(shape: JsonObject): string {
   const ref = textAt(shape, "ref");
   if (ref !== undefined) return ref.split(".").slice(-2).join(".");

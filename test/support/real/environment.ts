@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 /** The environment variables that the test servers use. */
 export const ENVIRONMENT = {
-  /** Binaries built once per machine. */
+  /** The folder for binaries that are built once per machine. */
   cacheDir: join(variable("XDG_CACHE_HOME") ?? join(homedir(), ".cache"), "lockstep-test"),
   /** The search path for programs. */
   path: variable("PATH") ?? "/usr/local/bin:/usr/bin:/bin",

@@ -3,7 +3,10 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer } from "node:net";
 
-/** Below the ephemeral range, where any connection or `listen(0)` could take a port before its server starts. */
+/**
+ * The ports to choose from. They are below the ephemeral range, where any connection or `listen(0)`
+ * could take a port before its server starts.
+ */
 const RANGE = { from: 20_000, to: 32_768 };
 const CANDIDATES = 1_000;
 
@@ -20,7 +23,10 @@ export async function freePorts(
   return ports;
 }
 
-/** The UDP port of the same number is the lock: it leaves TCP free, and the system releases it on exit. */
+/**
+ * Reserves a TCP port by binding the UDP port of the same number, which the system releases on
+ * exit.
+ */
 async function reserve(port: number): Promise<boolean> {
   const lock = createSocket("udp4").bind(port, "127.0.0.1").unref();
   try {

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { ENVIRONMENT } from "./environment.ts";
 
-/** Servers that have no usable prebuilt package. */
+/** How to build the servers that have no usable prebuilt package. */
 const RECIPES = {
   // The packaged etcd is older than 3.4.31, which kube-apiserver needs to serve streaming lists.
   etcd: { module: "go-tools", source: "etcd/main.go", target: "./etcd" },

@@ -60,7 +60,10 @@ function schemasOf(document: string): JsonObject {
   return objectAt(parse(text), "components", "schemas") ?? {};
 }
 
-/** List kinds are left out, because the server never receives them. */
+/**
+ * Whether the schema is a top-level kind. List kinds are excluded, because the server never
+ * receives them.
+ */
 function isServedKind(schema: JsonObject | undefined): boolean {
   const isList = objectAt(schema, "properties", "items") !== undefined;
   return !isList && listAt(schema, "x-kubernetes-group-version-kind").length > 0;

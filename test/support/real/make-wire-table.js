@@ -1,4 +1,4 @@
-// `npm run wire-table`. Node 20 does not run TypeScript by itself; Vite, which the tests have anyway, does.
+// Entry point of `npm run wire-table`. It runs the TypeScript through Vite, because Node 20 cannot.
 import { join } from "node:path";
 import { runnerImport } from "vite";
 

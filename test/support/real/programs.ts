@@ -45,7 +45,7 @@ const PROGRAMS = {
 
 type ProgramName = keyof typeof PROGRAMS;
 
-/** Written last, so an interrupted installation is never used. */
+/** The file that marks a complete installation. It is written last. */
 const INSTALLED_MARKER = ".installed";
 const INSTALL_TIMEOUT_MS = 600_000;
 

@@ -18,7 +18,10 @@ for (const talk of positionals.flatMap(talksIn)) {
   await record(talk);
 }
 
-/** `reads` selects a whole topic, and `reads/get` one transcript. */
+/**
+ * The transcripts that an argument selects: `reads` is a whole topic, and `reads/get` one
+ * transcript.
+ */
 function talksIn(written: string): readonly TranscriptFile[] {
   const [theme = "", name] = written.split("/");
   return transcriptsAbout(theme).filter((each) => name === undefined || each.name === name);

@@ -24,13 +24,13 @@ import { writeKubeconfig } from "./write-kubeconfig.ts";
 /** A running control plane. */
 export interface ControlPlane {
   readonly address: ClusterAddress;
-  /** Ends kube-apiserver; etcd and the rest go on. */
+  /** Stops kube-apiserver. The other programs keep running. */
   stopApiServer(): Promise<void>;
-  /** Compacts etcd up to the current revision. */
+  /** Starts kube-apiserver again, and waits until it is ready. */
   startApiServer(): Promise<void>;
-  /** Makes etcd forget all revisions before the present one. */
+  /** Compacts etcd up to the current revision. */
   compactEtcd(): Promise<void>;
-  /** Ends all programs and removes their folder. */
+  /** Stops all programs and removes their folder. */
   stop(): Promise<void>;
 }
 
@@ -123,7 +123,10 @@ async function kubeconfigOf(program: Program, plan: ControlPlanePlan): Promise<s
   return writeKubeconfig(join(plan.folder, `${program}.kubeconfig`), address);
 }
 
-/** Pods need a ready Node without taints and the namespace's service account. */
+/**
+ * Creates the Node, and waits until it is ready and untainted and the default service account
+ * exists.
+ */
 async function untilPodsCanRun(plan: ControlPlanePlan, manager: ChildProgram): Promise<void> {
   const admin = new KubeClient(await addressOf(plan), "start-control-plane/1");
   await admin.create({
@@ -151,7 +154,7 @@ function isReady(node: JsonObject): boolean {
   );
 }
 
-/** Uses etcd's JSON gateway, whose responses include the current revision. */
+/** Compacts etcd through its JSON gateway, whose responses include the current revision. */
 async function compactEtcd(etcdUrl: string): Promise<void> {
   const present = await postTo(`${etcdUrl}/v3/kv/range`, { key: "AA==", limit: "1" });
   const revision = textAt(present, "header", "revision") ?? "";

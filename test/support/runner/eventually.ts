@@ -1,6 +1,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 
-/** The pause between checks grows with the wait, so that long waits leave the CPU to the programs under test. */
+/**
+ * The pause between checks. It grows with the wait, to leave the CPU to the programs under test.
+ */
 const POLL_MS = { min: 50, max: 200 };
 const TIMEOUT_MS = 30_000;
 

@@ -1,4 +1,4 @@
-/** The rows of a table that is written as text: one row a line, cells between ` | `, empty lines left out. */
+/** Parses a text table with one row per line and ` | ` between cells. Empty lines are skipped. */
 export function parseTable(text: string): readonly (readonly string[])[] {
   return text
     .split("\n")

@@ -1,8 +1,8 @@
 import { suiteSize } from "./soak.ts";
 
 /**
- * How many examples a property is checked with. A slow property gives a smaller `sample`, and gets its `full` count only
- * under `npm run test:soak`. `LOCKSTEP_PROPERTY_FACTOR` multiplies either for a longer search.
+ * The number of runs of a property test. A slow property passes a smaller `sample`, and gets its
+ * `full` count only under `npm run test:soak`. `LOCKSTEP_PROPERTY_FACTOR` multiplies either count.
  */
 export function runs(full: number, { sample } = { sample: full }): { readonly numRuns: number } {
   // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test

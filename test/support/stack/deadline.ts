@@ -1,10 +1,16 @@
 import type { MovableClock } from "../time/movable-clock.ts";
 import type { TestStack } from "./test-stack.ts";
 
-/** Usually enough for the first pass, so that a timer has to trigger the pass after the deadline. */
+/**
+ * How long before the deadline the agent resumes. The first pass usually finishes within it, so a
+ * timer has to trigger the next one.
+ */
 const LEAD_MS = 2_000;
 
-/** Moves the clock to just before a deadline and runs the agent from there. It stops first, because timers ignore the move. */
+/**
+ * Stops the agent, moves the clock to just before a deadline, and starts it again. Running timers
+ * would ignore the move.
+ */
 export async function resumeShortlyBefore(
   stack: TestStack,
   clock: MovableClock,

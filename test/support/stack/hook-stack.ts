@@ -30,7 +30,7 @@ export class HookStack {
     });
   }
 
-  /** Continues in a new agent that has none of the old one's memory. */
+  /** Replaces the agent by a new one with no in-memory state. */
   async restart(): Promise<void> {
     this.agent = await openTestStack({ ...this.#options, like: this.agent });
   }
@@ -42,7 +42,7 @@ export class HookStack {
     return this.writes();
   }
 
-  /** `+jobs/a` is a create, `~` an update, `-` a delete. */
+  /** The writes since the last call: `+jobs/a` is a create, `~` an update, `-` a delete. */
   async writes(): Promise<readonly string[]> {
     const entries = await writesSince(this.agent, this.#mark);
     this.#mark = await auditMark();

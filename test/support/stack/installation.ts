@@ -28,7 +28,7 @@ type Desired = StackContent["desired"];
 
 const NOTHING = { desired: { manifests: [], graph: { edges: [] } }, leaving: [] };
 
-/** By the agent's namespace. */
+/** The installations by agent namespace. */
 const installations = new Map<string, Installation>();
 
 /**
@@ -51,7 +51,7 @@ export async function createAgentAccount(namespace: string): Promise<TestUser> {
   return { name: `system:serviceaccount:${namespace}:${name}`, token, kubeconfig };
 }
 
-/** `undefined` for a user that does not come from `createAgentAccount`. */
+/** The user's installation, or `undefined` if `createAgentAccount` did not create the user. */
 export function installationOf({ name }: TestUser): Installation | undefined {
   return installations.get(name.split(":")[2] ?? "");
 }
@@ -59,7 +59,10 @@ export function installationOf({ name }: TestUser): Installation | undefined {
 /** Keeps an agent's roles as `lockstep install | kubectl apply -f -` would, and binds them to all its accounts. */
 export class Installation {
   readonly #namespace: string;
-  /** By configuration, because a test may run one stack in several modes at once. */
+  /**
+   * The stacks, keyed by their whole configuration, because a test may run one stack in several
+   * modes at once.
+   */
   readonly #stacks = new Map<string, StackConfig>();
   /** The newest commit of each stack, by name. */
   readonly #contents = new Map<string, StackContent>();
@@ -158,7 +161,7 @@ export class Installation {
   }
 }
 
-/** @returns whether roles can be created in it. */
+/** Creates the namespace if it is missing. @returns whether roles can be created in it. */
 async function createNamespace(name: string): Promise<boolean> {
   const live = await admin().find({ apiVersion: "v1", kind: "Namespace", name });
   if (live !== undefined) return textAt(live, "status", "phase") !== "Terminating";
@@ -171,7 +174,10 @@ async function createNamespace(name: string): Promise<boolean> {
   }
 }
 
-/** A connection caches discovery, and tests add CRDs, so each installation needs a new one. */
+/**
+ * Opens a new administrator connection. It is not reused, because it caches discovery and tests add
+ * CRDs.
+ */
 function connectAsAdmin(): ClusterInspector {
   return connectKubernetes({
     credentials: { kind: "kubeconfig", files: [realCluster().kubeconfig], context: undefined },

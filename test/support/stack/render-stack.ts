@@ -27,7 +27,10 @@ import { SYSTEM_CLOCK } from "../time/system-ports.ts";
 export type Files = Readonly<Record<string, FakeEntry>>;
 
 interface Options {
-  /** Keys of the stack, and of its `source`. The stack is `shop`, in namespace `store`, at path `app`. */
+  /**
+   * Overrides for the stack's configuration. By default the stack is `shop`, in namespace `store`,
+   * at path `app`.
+   */
   readonly config?: object;
   readonly source?: object;
   readonly variables?: Readonly<Record<string, string>>;
@@ -38,14 +41,16 @@ interface Options {
 interface Rendered {
   readonly files: readonly RenderedFile[];
   readonly objects: readonly JsonObject[];
-  /** Each as `where: what`. */
+  /** Each error as `location: message`. */
   readonly errors: readonly string[];
 }
 
 export interface RenderStack {
   readonly renderers: readonly Renderer[];
   readonly workDir: string;
-  /** Commits the files as the whole tree and renders them. No earlier failure is still backing off. */
+  /**
+   * Commits the files as the whole tree and renders them. The clock first moves past any backoff.
+   */
   readonly render: (files: Files, capabilities?: Capabilities) => Promise<Rendered>;
 }
 
@@ -105,7 +110,7 @@ export async function renderOnce(files: Files, options?: Options): Promise<Rende
   return (await openRenderStack(options)).render(files);
 }
 
-/** Sorted by content. */
+/** Parses YAML documents, and sorts the objects by content. */
 export function objectsOf(...texts: readonly string[]): readonly JsonObject[] {
   return texts
     .flatMap((text) => parseAllDocuments(text).map((document): unknown => document.toJS()))

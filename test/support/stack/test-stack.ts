@@ -52,7 +52,7 @@ export interface TestStackOptions {
   readonly name?: string;
   /** The cluster's name in reports. Defaults to `test`. */
   readonly clusterName?: string;
-  /** Two stacks of one agent share this namespace. */
+  /** The agent's namespace. Pass the same value for two stacks of one agent. */
   readonly agentNamespace?: string;
   /**
    * The names of the agent's stacks, and their repositories, which default to this stack's. Each
@@ -91,7 +91,7 @@ export interface TestStack {
   /** Runs the agent's loop in the background, until `stop`. */
   start(): void;
   stop(): Promise<void>;
-  /** The present status of one object. */
+  /** The current status of one object. */
   object(id: string): ObjectStatus | undefined;
   /** Waits until the status satisfies the check. */
   until(what: string, check: (status: StackStatus) => boolean | undefined): Promise<StackStatus>;
@@ -135,7 +135,8 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
   });
   if (installation !== undefined) {
     await installation.install(config.agent, stack.setup.config);
-    // Generated roles always give the note about cluster-wide lists. test/e2e/cli/install.test.ts asserts it.
+    // Silences the warning about cluster-wide lists that generated roles always cause.
+    // test/e2e/cli/install.test.ts asserts it.
     stack.setup.ports.cluster.findWarnings = () => [];
   }
   return {
@@ -183,8 +184,9 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
 }
 
 /**
- * A new stack lists every kind in search of its members, which would be most of a test's requests. A
- * stack with a random name has none, unless it was renamed. Restarted stacks and the CLI do search.
+ * Skips a new stack's search of every kind for its members, which would be most of a test's
+ * requests. A stack with a random name has none, unless it was renamed. Restarted stacks and the
+ * CLI do search.
  */
 function skipFirstMemberSearch(cluster: ClusterPort): void {
   const search = cluster.findKindsOf.bind(cluster);

@@ -4,7 +4,7 @@ import { admin } from "../cluster/real-cluster.ts";
 import { settings, targetIn } from "../manifests/kube-manifests.ts";
 import type { TestStack } from "./test-stack.ts";
 
-/** Concurrent stacks start slowly on a busy machine. */
+/** A long timeout, because concurrent stacks start slowly on a busy machine. */
 const SYNC_TIMEOUT_MS = 90_000;
 
 /** Commits exactly these objects, so that those of the previous call are dropped. */

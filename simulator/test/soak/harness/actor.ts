@@ -20,7 +20,7 @@ export interface Exchange {
 
 export interface Sent {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
-  /** Relative to the server's address. `$ns` stands for the scenario's namespace. */
+  /** Relative to the server's address. `$ns` is replaced by the scenario's namespace. */
   readonly path: string;
   readonly body?: Json | undefined;
   /** A raw body, sent instead of `body`. */
@@ -32,10 +32,7 @@ export interface Sent {
 const TRIES_MAX = 200;
 const WAIT_MS = 25;
 
-/**
- * All scenarios share these connections to a server, because TLS handshakes took half of their
- * time.
- */
+/** Connections per server. All scenarios share them, because TLS handshakes are slow. */
 const CONNECTIONS_MAX = 16;
 const AGENTS = new Map<string, Agent>();
 
@@ -70,7 +67,7 @@ const CLUSTER_SCOPED: ReadonlySet<string> = new Set([
   "IngressClass",
 ]);
 
-/** A path of the API: `/apis/apps/v1/namespaces/$ns/deployments/web`. */
+/** The API path of an object: `/apis/apps/v1/namespaces/$ns/deployments/web`. */
 function pathOf(
   object: JsonObject,
   parts: { readonly name?: string; readonly subresource?: string } = {},
@@ -90,7 +87,7 @@ function pathOf(
     .join("/");
 }
 
-/** Options of a write. All except `as` become query parameters unchanged. */
+/** Options of a write. `as` is the field manager; the others become query parameters unchanged. */
 export interface Query {
   readonly as?: string;
   readonly [parameter: string]: string | undefined;

@@ -2,7 +2,7 @@
 interface Shown {
   /** The uid of the object. */
   readonly owner: string;
-  /** The index of the response that contains it. */
+  /** The index of the response that contains the value. */
   readonly turn: number;
 }
 
@@ -15,15 +15,15 @@ export class ChosenNames {
   /** For each object, the last two responses that contained it. */
   readonly #turns = new Map<string, { readonly last: number; readonly before: number }>();
 
-  /** Always returns the same placeholder for the same value. */
+  /** Returns the placeholder for a value, which is the same on every call. */
   of(sort: string, value: string): string {
     const key = `${sort} ${value}`;
     return this.#given.get(key) ?? this.#rename(sort, key);
   }
 
   /**
-   * Returns the same placeholder while the object keeps the value between responses. A value that
-   * it released may be reassigned by chance, to it or to another object.
+   * Returns the placeholder for a value allocated to an object, such as a node port. A value that
+   * was released and allocated again by chance gets a new placeholder.
    */
   ofObject(sort: string, value: string, { owner, turn }: Shown): string {
     const key = `${sort} ${owner} ${value}`;

@@ -59,7 +59,7 @@ async function runScenario(
   const actor = new Actor(address, name);
   await play(actor);
   const transcript = normalizeTranscript(actor.exchanges);
-  // All scenarios share about two hundred cluster IPs.
+  // Frees the cluster IPs, because all scenarios share about two hundred.
   await actor.send({ method: "DELETE", path: "/api/v1/namespaces/$ns/services" });
   return transcript;
 }

@@ -3,12 +3,15 @@ import { resourceVersionOf } from "../../../../src/core/model/object/live-object
 import { only } from "../objects/objects.ts";
 import type { Actor } from "./actor.ts";
 
-/** One write of a history. `content` and `status` are whole objects with the name `x`. */
+/**
+ * One write in a random sequence of writes. `content` and `status` are whole objects with the name
+ * `x`.
+ */
 export interface Write {
   readonly manager: string;
   readonly verb: Verb;
   readonly content: JsonObject;
-  /** Only identity and status. */
+  /** The object's identity and status only. */
   readonly status: JsonObject;
   /** A JSON patch. */
   readonly operations: readonly JsonObject[];

@@ -31,10 +31,10 @@ const CHOSEN_TEXTS: readonly (readonly [sort: string, pattern: RegExp])[] = [
 const AGE = /^\d{1,2}s$/;
 const TIME = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g;
 
-/** The two YAML parsers describe the same error differently. */
+/** A YAML error's description, which differs between the two parsers. */
 const YAML_FAULT = /(yaml: line \d+: )[^()\n]+(?=$| \()/g;
 
-/** For a forbidden update of a pod's spec, the real server prints a diff of its Go structs. */
+/** The diff of Go structs that the real server prints for a forbidden update of a pod's spec. */
 const STRUCT_DIFF = /\n@@ -\d+(?:,\d+)? \+\d+(?:,\d+)? @@(?:\n[ +@-][^\n]*|\n(?=\n[ +@-]))*\n?/g;
 /** A location in the Kubernetes source, which depends on how the server was built. */
 const SCHEME = /pkg\/[\w/]+\/scheme\.go:\d+/g;
@@ -53,11 +53,11 @@ const CHOSEN_FIELDS: ReadonlyMap<string, string> = new Map([
   ["nodePort", "port"],
   ["healthCheckNodePort", "port"],
 ]);
-/** Values that two objects may share by chance. */
+/** Categories of values that two objects may share by chance. */
 const OF_ONE_OBJECT: readonly string[] = ["ip", "port"];
 /** Continue tokens and resource versions from earlier responses. */
 const CHOSEN_QUERY = /\b(continue|resourceVersion)=[^&]{2,}/g;
-/** Values of those fields that are not random. */
+/** Values of the server-assigned fields that are not random. */
 const FIXED: readonly string[] = ["", "None", "0"];
 
 /**
@@ -88,7 +88,7 @@ interface Walk {
   readonly names: ChosenNames;
   /** The field that holds the value. */
   readonly field: string;
-  /** The uid of the object around it. */
+  /** The uid of the enclosing object. */
   readonly owner: string;
   /** The index of the response. */
   readonly turn: number;
@@ -100,7 +100,7 @@ function normalize(value: Json, walk: Walk): Json {
   const { names, field } = walk;
   if (isJsonList(value)) {
     const items = value.map((item) => normalize(item, walk));
-    // The server orders them by time, which differs between the two servers.
+    // The server orders the entries by time, which differs between the two servers.
     return field === "managedFields" ? items.toSorted(compareTexts) : items;
   }
   if (isJsonObject(value)) {
@@ -129,7 +129,10 @@ function nameOf(sort: string, value: string, walk: Walk): string {
   return names.ofObject(sort, value, { owner: isKept ? walk.owner : `run ${turn}`, turn });
 }
 
-/** The resource version of a list or bookmark is server-wide, so other tests change it too. */
+/**
+ * Blanks the resource version of a list or bookmark. It is server-wide, so other tests change it
+ * too.
+ */
 function withoutListVersion(value: JsonObject): JsonObject {
   const kind = value["kind"];
   const { metadata } = value;

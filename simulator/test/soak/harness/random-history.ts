@@ -5,8 +5,8 @@ import type { Verb, Write } from "./history.ts";
 
 const WRITES = 20;
 /**
- * The range is wide so that no two scale writes are equal: whether the real server stores a
- * repeated one depends on the current second.
+ * The replica counts of scale writes. The range is wide to avoid repeats: whether the real server
+ * stores a repeated write depends on the current second.
  */
 const REPLICAS = { min: 10, max: 9999 };
 const MANAGERS = ["alice", "bob", "carol", "dave"] as const;

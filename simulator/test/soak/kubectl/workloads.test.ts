@@ -1,5 +1,5 @@
 import { testTranscripts } from "../../../../test/support/kubectl/transcript-tests.ts";
 
 testTranscripts("workloads");
-// It drains the node, so it needs its own cluster.
+// These transcripts drain the node, so they need their own cluster.
 testTranscripts("nodes");

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
 
-/** One of two, so that managers often agree. */
+/** A value out of only two, so that managers often agree. */
 export const VALUE: fc.Arbitrary<string> = fc.constantFrom("1", "2");
 
 /** Labels and annotations, and occasionally finalizers. */
@@ -17,7 +17,10 @@ export function metadataParts(): fc.Arbitrary<JsonObject> {
     .map(withoutNone);
 }
 
-/** Labels and finalizers without nulls and empty ones: see docs/development/embedded-cluster.md, CRDs. */
+/**
+ * Labels and finalizers without null or empty values: see docs/development/embedded-cluster.md,
+ * CRDs.
+ */
 export function plainMetadata(): fc.Arbitrary<JsonObject> {
   return fc
     .record({
@@ -33,7 +36,7 @@ export function plainMetadata(): fc.Arbitrary<JsonObject> {
     .map(withoutNone);
 }
 
-/** Some of the keys, each with one of two values or, seldom, null. */
+/** A map with some of the keys. Each has one of two values or, rarely, null. */
 export function mapOf(...keys: readonly string[]): fc.Arbitrary<JsonObject> {
   return fc
     .record(Object.fromEntries(keys.map((key) => [key, optional(orNull(VALUE))] as const)))
@@ -50,12 +53,12 @@ export function listOf<T>(
     .chain((chosen) => fc.tuple(...chosen.map(item)));
 }
 
-/** Left out every second time. */
+/** The value, or `undefined` half of the time. */
 export function optional<T>(value: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> {
   return fc.option(value, { nil: undefined, freq: 2 });
 }
 
-/** Present one time in nine. */
+/** The value one time in nine, otherwise `undefined`. */
 export function seldom<T>(value: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> {
   return fc.oneof(
     { weight: 8, arbitrary: fc.constant(undefined) },
@@ -63,7 +66,7 @@ export function seldom<T>(value: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> {
   );
 }
 
-/** Null one time in sixteen. */
+/** The value, or null one time in sixteen. */
 export function orNull<T>(value: fc.Arbitrary<T>): fc.Arbitrary<T | null> {
   return fc.option(value, { freq: 16 });
 }

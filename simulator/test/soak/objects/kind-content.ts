@@ -1,7 +1,7 @@
 import type * as fc from "fast-check";
 import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
 
-/** What is written to objects of one kind in the histories. */
+/** Generators of random writes to objects of one kind. */
 export interface KindContent {
   readonly title: string;
   /** Whole objects with the name `x`. */
@@ -10,7 +10,10 @@ export interface KindContent {
   readonly status: fc.Arbitrary<JsonObject> | undefined;
   /** Paths for JSON patches. They need not exist in the object. */
   readonly pointers: readonly string[];
-  /** Without nulls, because the real server aborts when a later operation points below one. */
+  /**
+   * Values for JSON patches. There are no nulls, because the real server aborts when a later
+   * operation points below a null.
+   */
   readonly values: readonly Json[];
   readonly hasScale: boolean;
 }

@@ -1,6 +1,6 @@
 import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
 
-/** Like all objects of the scenarios, it is named `x` by default. */
+/** A ConfigMap. Like all objects of the scenarios, it is named `x` by default. */
 export function configMap(data: JsonObject, metadata: JsonObject = {}): JsonObject {
   return { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "x", ...metadata }, data };
 }
@@ -22,7 +22,7 @@ export function pod(containers: readonly Json[], spec: JsonObject = {}): JsonObj
   return { apiVersion: "v1", kind: "Pod", metadata: { name: "x" }, spec: { containers, ...spec } };
 }
 
-/** A Deployment of containers; `spec` and `metadata` are added. */
+/** A Deployment with these containers and extra fields. */
 export function deployment(
   containers: readonly Json[] = [container("web")],
   rest: {
@@ -136,17 +136,17 @@ export function widget(spec: Json, rest: JsonObject = {}): JsonObject {
   };
 }
 
-/** Any other kind. */
+/** An object of any namespaced kind. */
 export function made(apiVersion: string, kind: string, rest: JsonObject): JsonObject {
   return { apiVersion, kind, metadata: { name: "x" }, ...rest };
 }
 
-/** Cluster-scoped: one name per scenario. */
+/** A cluster-scoped object, named after the scenario's namespace. */
 export function clusterWide(apiVersion: string, kind: string, rest: JsonObject): JsonObject {
   return { apiVersion, kind, metadata: { name: "$ns-wide" }, ...rest };
 }
 
-/** A Deployment of one container. */
+/** A Deployment with one container that has these extra fields. */
 export function withContainer(rest: JsonObject): JsonObject {
   return deployment([container("web", rest)]);
 }

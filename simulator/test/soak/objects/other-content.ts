@@ -31,7 +31,9 @@ const PORTS: ReadonlyMap<string, JsonObject> = new Map<string, JsonObject>([
   ["https", { port: 443, protocol: "TCP" }],
 ]);
 
-/** Their ports are keyed by number and protocol, which has a default. */
+/**
+ * Random Services. Their ports are keyed by number and protocol, and the protocol has a default.
+ */
 export const SERVICES: KindContent = {
   title: "Services",
   content: fc
@@ -74,7 +76,7 @@ function condition(type: string): fc.Arbitrary<JsonObject> {
 
 const TEXTS = fc.shuffledSubarray(["a", "b", "c"]);
 
-/** Objects of the CRD with a field of each sort. */
+/** Random custom objects, with a field of each type. */
 export const WIDGETS: KindContent = {
   title: "custom objects",
   content: fc

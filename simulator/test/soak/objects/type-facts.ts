@@ -32,7 +32,10 @@ export function typeFacts(schema: Json): Json {
   );
 }
 
-/** Property names are not keywords: a field may be called `description`. */
+/**
+ * Reduces the value of one schema keyword. Keys under `properties` are all kept, because a field
+ * may be called `description`.
+ */
 function factOf(key: string, value: Json): Json {
   if (key !== "properties" || !isJsonObject(value)) return typeFacts(value);
   return Object.fromEntries(

@@ -11,7 +11,7 @@ const ITEM = objectOf(
   { name: TEXT, value: TEXT, port: { type: "integer" } },
   { required: ["name"] },
 );
-/** The schema of a spec with a field of each sort. */
+/** The schema of a spec with a field of each type. */
 export const RICH_SPEC = objectOf({
   size: { type: "integer", format: "int32", default: 3, minimum: 1, maximum: 9 },
   mode: { type: "string", enum: ["Fast", "Slow"] },

@@ -47,7 +47,7 @@ export const STATEFUL_SETS: KindContent = {
   hasScale: true,
 };
 
-/** Most of a pod cannot be changed. */
+/** Random Pods. They vary little, because most of a pod is immutable. */
 export const PODS: KindContent = {
   title: "Pods",
   content: fc
@@ -126,7 +126,7 @@ function container(name: string): fc.Arbitrary<JsonObject> {
     .map(withoutNone);
 }
 
-/** Sometimes has two variables with the same name, which only an update can introduce. */
+/** A random `env` list. It sometimes has a duplicate name, which only an update can introduce. */
 function environment(): fc.Arbitrary<Json[]> {
   const list = listOf(["A", "B", "C"], (name) =>
     fc.oneof(

@@ -53,7 +53,10 @@ function historiesOf(
     .map((writes, index) => ({ title: `history ${index + 1} of ${kind.title}`, writes }));
 }
 
-/** The length up to the first responses that differ. Later differences are only consequences. */
+/**
+ * The number of responses up to and including the first that differs. Later differences are only
+ * consequences.
+ */
 function lengthOfInterest(real: readonly Exchange[], embedded: readonly Exchange[]): number {
   const texts = embedded.map((each) => JSON.stringify(withoutWarnings(each)));
   const first = real.findIndex(
@@ -79,7 +82,7 @@ function withoutWarnings(exchange: Exchange): Exchange {
   return { ...exchange, warnings: [] };
 }
 
-/** The kind of the custom objects in the histories. */
+/** Creates the CRD that the random writes use. */
 async function defineWidgets(address: KubeAddress): Promise<void> {
   const actor = new Actor(address, "histories");
   const status = objectOf({ a: TEXT, b: TEXT });

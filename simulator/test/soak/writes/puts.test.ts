@@ -39,7 +39,9 @@ const OBJECTS: readonly JsonObject[] = [
   made("policy/v1", "PodDisruptionBudget", { spec: { minAvailable: 1 } }),
 ];
 
-/** What a PUT does where there is nothing yet, and without a version where there is something. */
+/**
+ * A scenario that sends PUTs to a missing object, and to an existing one without a resourceVersion.
+ */
 function put(object: JsonObject): Scenario {
   return scenario(`a PUT of a ${textAt(object, "kind") ?? ""}`, async (to) => {
     const old = { ...object, metadata: { name: "x", resourceVersion: "7" } };

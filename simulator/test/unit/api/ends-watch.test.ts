@@ -47,7 +47,7 @@ test.each<Case>([
   },
   { what: "gets a label", kind: "modified", more: { metadata: { labels: {} } }, ends: false },
   { what: "gets a condition", kind: "modified", more: MARKED, ends: false },
-])("a watch ends when its CRD $what: $ends", ({ kind, more, ends }) => {
+])("the CRD $what: the watch is closed: $ends", ({ kind, more, ends }) => {
   const change = changed(kind, definition(more), "widgets.example.com");
   expect(endsWatch(change, widgets(true))).toBe(ends);
   expect(endsWatch(change, widgets(false))).toBe(false);

@@ -28,7 +28,7 @@ test.each([
   ["resourceVersionMatch=Exact&resourceVersion=1", "422 unless sendInitialEvents, unsupported"],
   ["sendInitialEvents=1&resourceVersionMatch=Exact", "422 requires NotOlderThan, unsupported"],
   ["continue=abc", "422 forbidden with continue"],
-])("?%s", (query, expected) => {
+])("parses the query ?%s", (query, expected) => {
   expect(outcome(query)).toBe(expected);
 });
 

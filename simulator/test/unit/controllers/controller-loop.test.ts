@@ -24,7 +24,7 @@ function configMap(name: string): JsonObject {
   return { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace: "shop" } };
 }
 
-/** Runs one controller that reconciles the ConfigMap `one`. */
+/** Runs a controller that reconciles only the ConfigMap named `one`. */
 function runOne(
   cluster: ControllerFixture,
   decide: (live: JsonObject, attempt: number) => Decision,

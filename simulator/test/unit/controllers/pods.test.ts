@@ -111,7 +111,7 @@ test.each([
     },
     outcome: "Failed main=Error",
   },
-])("a pod that waits or runs: $name", ({ spec, act, outcome }) => {
+])("a pod's state after this change: $name", ({ spec, act, outcome }) => {
   const cluster = openControllerFixture();
   cluster.create(pod("one", spec));
   cluster.timers.pass(3_000);

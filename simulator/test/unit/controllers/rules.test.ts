@@ -29,7 +29,7 @@ test.each([
   },
 );
 
-/** `3/2` is a ReplicaSet that wants 3 and has 2 available. */
+/** Parses `3/2` as a ReplicaSet with 3 desired and 2 available replicas. */
 function replicaSet(text: string): JsonObject {
   const [replicas = 0, available = 0] = text.split("/").map(Number);
   return { spec: { replicas }, status: { replicas, availableReplicas: available } };

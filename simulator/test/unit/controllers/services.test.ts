@@ -26,7 +26,7 @@ function container(name: string, ports: readonly JsonObject[]): JsonObject {
   return { containers: [{ name: "c", image: `${name}:1`, ports }] };
 }
 
-/** `ready/not ready:ports` of each subset. */
+/** The Service's Endpoints, as `ready/unready:ports` for each subset. */
 function endpoints(cluster: ControllerFixture): string {
   const found = cluster
     .list(ENDPOINTS)
@@ -43,7 +43,7 @@ function endpoints(cluster: ControllerFixture): string {
     .join(" ");
 }
 
-/** One letter per endpoint: ready, not ready, terminating. */
+/** The EndpointSlices, with one letter per endpoint: `r` ready, `n` not ready, `t` terminating. */
 function slices(cluster: ControllerFixture): string {
   return cluster
     .list(ENDPOINT_SLICES)

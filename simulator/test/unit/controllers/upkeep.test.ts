@@ -33,7 +33,10 @@ function reference(cluster: ControllerFixture, name: string, more: JsonObject = 
   return { apiVersion: "v1", kind: "ConfigMap", name, uid, ...more };
 }
 
-/** Lists the namespace's ConfigMaps except `kube-root-ca.crt`. `†` marks a terminating one. */
+/**
+ * Lists the namespace's ConfigMaps except `kube-root-ca.crt`. `†` means terminating, and
+ * `child<a+b` means owned by `a` and `b`.
+ */
 function left(cluster: ControllerFixture): string {
   return cluster
     .list(CONFIG_MAPS)

@@ -85,24 +85,27 @@ test.each<Row>([
   { db: ["1.4.0"], api: ["hotfix"], ahead: false },
   { db: ["1.4.0"], api: ["1.5.0"], ahead: false, gate: "rolled-out" },
   { db: ["1.4.0"], api: ["1.5.0"], ahead: false, informational: true },
-])("db runs $db and api $api: ahead $ahead ($gate $informational)", (row) => {
-  const { db, api, ahead, gate = "lockstep", informational = false } = row;
-  const objects = [
-    objectStatus("Deployment.apps/shop/db", { version: { declared: null, running: db } }),
-    objectStatus("Deployment.apps/shop/api", { version: { declared: null, running: api } }),
-  ];
-  const edge = {
-    from: "Deployment.apps/shop/api",
-    to: "Deployment.apps/shop/db",
-    gate,
-    origin: "",
-    informational,
-    unversioned: false,
-  };
-  expect(findAhead(stackStatus({ objects }), [edge])).toEqual(
-    ahead ? ["Deployment.apps/shop/api"] : [],
-  );
-});
+])(
+  "with db at $db and api at $api, api is ahead: $ahead (gate $gate, informational $informational)",
+  (row) => {
+    const { db, api, ahead, gate = "lockstep", informational = false } = row;
+    const objects = [
+      objectStatus("Deployment.apps/shop/db", { version: { declared: null, running: db } }),
+      objectStatus("Deployment.apps/shop/api", { version: { declared: null, running: api } }),
+    ];
+    const edge = {
+      from: "Deployment.apps/shop/api",
+      to: "Deployment.apps/shop/db",
+      gate,
+      origin: "",
+      informational,
+      unversioned: false,
+    };
+    expect(findAhead(stackStatus({ objects }), [edge])).toEqual(
+      ahead ? ["Deployment.apps/shop/api"] : [],
+    );
+  },
+);
 
 test("an edge to a target outside the stack is ignored", () => {
   const kind = { gate: "lockstep", origin: "", informational: false, unversioned: false };

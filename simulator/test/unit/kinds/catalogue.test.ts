@@ -59,7 +59,7 @@ function served(catalogue: Catalogue): string[] {
 describe("the built-in kinds", () => {
   const catalogue = openCatalogue(openStore({ folder: undefined, historyMax: 10 }));
 
-  test("come in the order of the server's discovery", () => {
+  test("are listed in the order of the server's discovery", () => {
     const groups = [...new Set(catalogue.resources().map((each) => each.group))];
     expect(groups.slice(0, 7)).toEqual([
       "",
@@ -109,7 +109,7 @@ describe("the kinds of CRDs", () => {
     expect(served(openCatalogue(store))).toEqual(["foos.v1.a.b"]);
   });
 
-  test("come with all served versions, the preferred one first, groups in the order of their first APIService", () => {
+  test("are listed with all served versions, the preferred one first, and groups in APIService order", () => {
     const store = openStore({ folder: undefined, historyMax: 10 });
     const versions = [{ name: "v1beta1" }, { name: "v2alpha1", served: false }, { name: "v1" }];
     store.put({ ...CRDS, name: "zs.z.b" }, crd("zs", "z.b", { versions }));

@@ -5,7 +5,7 @@ import { customStrategy } from "../../../src/kinds/custom-resources.ts";
 import { schemaOfCrd } from "../../../src/schema/crd-schema.ts";
 import { openWorld } from "../requests/cluster-context.ts";
 
-/** A short time limit, for the cases that run into it. */
+/** A short time limit, for the cases that exceed it. */
 const SHORT_MS = 100;
 
 const SLOW =

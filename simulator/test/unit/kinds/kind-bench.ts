@@ -28,7 +28,7 @@ export function openWorld(): ClusterContext {
   };
 }
 
-/** Shared by tests that store nothing, because loading the data files is slow. */
+/** A context shared by tests that store nothing, because loading the data files is slow. */
 const EMPTY = openWorld();
 
 /** Builds an object in the namespace `shop`. `kind` looks like `apps/v1 Deployment`. */

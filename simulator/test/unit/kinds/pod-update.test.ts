@@ -37,7 +37,7 @@ test.each<[JsonObject, readonly string[]]>([
     ["spec.containers[0].image: Required value", "spec.containers[0].image: Required value"],
   ],
   [{ containers: [{ name: "a", image: "b:2" }] }, []],
-])("a pod that changes %j", (spec, expected) => {
+])("validates the pod spec update %j", (spec, expected) => {
   const faults = updateErrorsOf(POD, { spec });
   expect(faults.map((each) => each.replace(/ other than .*$/, " …"))).toEqual(expected);
 });

@@ -218,7 +218,7 @@ describe("other new objects", () => {
     expect(counts).toEqual(["1", "2", "1"]);
   });
 
-  test("a CRD remembers the versions in which objects were stored", () => {
+  test("a CRD records the versions in which objects were stored", () => {
     const versions = [
       { name: "v1", storage: true },
       { name: "v2", storage: false },

@@ -10,7 +10,7 @@ interface Pod {
   readonly metadata?: JsonObject;
 }
 
-/** A disruption budget for a ReplicaSet of three pods. */
+/** A disruption budget that selects the three test pods. */
 interface Budget {
   readonly spec?: JsonObject;
   readonly allowed?: number;
@@ -39,7 +39,7 @@ function budget(name: string, { spec = {}, allowed = 1, seen = 1 }: Budget): Jso
   };
 }
 
-/** The eviction's error, such as `429 needs …`, or `goes` if it is allowed. */
+/** The eviction's error, with its status code first, or `allowed`. */
 function evictionResult(
   input: Pod,
   { budgets, others }: { budgets: readonly Budget[]; others: readonly Pod[] },
@@ -56,7 +56,7 @@ function evictionResult(
   }
   try {
     checkBudget(pod("web-0", input), world);
-    return "goes";
+    return "allowed";
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     const causes = JSON.stringify(statusOf(error)["details"] ?? {});
@@ -77,8 +77,8 @@ interface Case {
 }
 
 test.each<Case>([
-  { with: "no budget", budgets: [], fate: "goes" },
-  { with: "a budget with room", budgets: [{}], fate: "goes" },
+  { with: "no budget", budgets: [], fate: "allowed" },
+  { with: "a budget with room", budgets: [{}], fate: "allowed" },
   { with: "a budget without room", budgets: [{ allowed: 0 }], fate: NEEDED },
   {
     with: "a budget whose status is stale",
@@ -99,15 +99,15 @@ test.each<Case>([
   {
     with: "a budget of other pods",
     budgets: [{ allowed: 0, spec: { selector: { matchLabels: { app: "x" } } } }],
-    fate: "goes",
+    fate: "allowed",
   },
-  { with: "a pending pod", pod: { phase: "Pending" }, budgets: [{ allowed: 0 }], fate: "goes" },
-  { with: "a terminating pod", pod: GOING, budgets: [{ allowed: 0 }], fate: "goes" },
+  { with: "a pending pod", pod: { phase: "Pending" }, budgets: [{ allowed: 0 }], fate: "allowed" },
+  { with: "a terminating pod", pod: GOING, budgets: [{ allowed: 0 }], fate: "allowed" },
   {
     with: "a pod that is not ready while enough others are",
     pod: { ready: "False" },
     budgets: [{ allowed: 0 }],
-    fate: "goes",
+    fate: "allowed",
   },
 ])("an eviction with $with", ({ pod: input = {}, budgets, others = TWO, fate }) => {
   expect(evictionResult(input, { budgets, others })).toBe(fate);

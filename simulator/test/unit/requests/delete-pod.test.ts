@@ -41,11 +41,14 @@ test.each([
   { at: 5, query: "gracePeriodSeconds=40", ends: "30Z 30" },
   { at: 5, query: "", ends: "30Z 30" },
   { at: 5, query: "gracePeriodSeconds=0", ends: "05Z 0" },
-])("a second delete after $at s, $query, of a pod with 30 s: $ends", ({ at, query, ends }) => {
-  const world = worldWithPod({ terminationGracePeriodSeconds: 10 });
-  expect(deletePod(world, "gracePeriodSeconds=30")).toBe("30Z 30");
-  expect(deletePod(later(world, at), query)).toBe(ends);
-});
+])(
+  "deleting a pod with 30 s of grace again after $at s with $query gives $ends",
+  ({ at, query, ends }) => {
+    const world = worldWithPod({ terminationGracePeriodSeconds: 10 });
+    expect(deletePod(world, "gracePeriodSeconds=30")).toBe("30Z 30");
+    expect(deletePod(later(world, at), query)).toBe(ends);
+  },
+);
 
 test.each([
   { spec: { terminationGracePeriodSeconds: 1e15 }, query: "" },

@@ -14,7 +14,7 @@ export interface RecordedResponse {
   readonly warnings: readonly string[];
 }
 
-/** Longer lines are truncated. */
+/** The longest summary line. Longer ones are truncated. */
 const LINE_MAX = 240;
 /** The metadata that differs between servers. */
 const OWN_METADATA = new Set(["uid", "creationTimestamp", "namespace", "resourceVersion"]);

@@ -108,7 +108,7 @@ interface RequestParts {
   readonly path: string;
   readonly contentType: string;
   readonly body: string;
-  /** The values to save for later requests. */
+  /** The names of the response's values to save for later requests. */
   readonly names: readonly string[];
 }
 

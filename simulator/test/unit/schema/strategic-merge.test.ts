@@ -37,7 +37,7 @@ const LIVE: JsonObject = {
   nodeSelector: { a: "b" },
 };
 
-/** `c=i[A=1] d=i` */
+/** Summarizes containers as `name=image[env]`: `c=i[A=1] d=i`. */
 function brief(spec: JsonObject): string {
   const items = listAt(spec, "containers").map((item) => {
     const env = listAt(item, "env").map((each) => pair(each, "name", "value"));

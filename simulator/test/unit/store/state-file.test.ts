@@ -29,7 +29,7 @@ import {
   readState as readStateOf,
 } from "../../../src/store/state-format.ts";
 
-/** The bytes after three changes, and where each line ends. */
+/** The state file after three changes, and the offset at which each line ends. */
 function threeChanges(): { bytes: Buffer; ends: readonly number[] } {
   const folder = newFolder();
   const store = openTestStore({ folder });
@@ -246,7 +246,10 @@ test("writes succeed for a limited time while compaction fails", () => {
   expect(readState(folder).length).toBeLessThan(1000);
 });
 
-/** Node cannot create a named pipe. Without a PATH, the POSIX utility is found in the system's default folders. */
+/**
+ * Creates a named pipe with `mkfifo`, because Node cannot. Without a PATH, the system's default
+ * folders are searched.
+ */
 function makePipe(path: string): void {
   execFileSync("mkfifo", [path], { env: {} });
 }

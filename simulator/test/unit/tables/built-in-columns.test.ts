@@ -9,7 +9,6 @@ import { renderTable } from "../../../src/tables/table.ts";
 interface RealTable {
   readonly group: string;
   readonly kind: string;
-  /** `Ready:string`, with `*` behind it for `-o wide`. */
   readonly columns: readonly JsonObject[];
   readonly rows: readonly {
     readonly object: JsonObject;

@@ -23,7 +23,7 @@ const OBJECT = {
   },
 };
 
-// Cells of kube-apiserver 1.34.
+// Recorded from kube-apiserver 1.34.
 test.each([
   [".spec.color", "red"],
   [".spec.n", "3"],

@@ -7,7 +7,7 @@ const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 const YEAR = 365 * DAY;
 
-// The bounds of kubectl's units.
+// The boundaries between kubectl's units.
 test.each([
   [-2 * SECOND, "<invalid>"],
   [-1999, "0s"],
