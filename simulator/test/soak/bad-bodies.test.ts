@@ -12,7 +12,7 @@ async function post(to: Actor, text: string, contentType?: string): Promise<void
 }
 
 compareScenarios("bad bodies", [
-  scenario("no JSON", async (to) => {
+  scenario("a body that is not a JSON object", async (to) => {
     await post(to, "{");
     await post(to, "nonsense");
     await post(to, "");
@@ -108,7 +108,7 @@ compareScenarios("bad bodies", [
     await to.create(withContainer({ ports: [{ containerPort: "80" }] }));
     await to.create(deployment(["web"]));
   }),
-  scenario("queries that are wrong", async (to) => {
+  scenario("invalid query parameters", async (to) => {
     const body = configMap({});
     for (const query of [
       "dryRun=Some",

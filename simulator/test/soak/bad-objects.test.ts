@@ -65,7 +65,7 @@ compareScenarios("objects that are not valid", [
       configMap({}, { ownerReferences: [{ apiVersion: "v1", kind: "", name: "", uid: "" }] }),
     );
   }),
-  scenario("what a create may not set", async (to) => {
+  scenario("a create with server-set metadata", async (to) => {
     await to.create(configMap({}, { resourceVersion: "1" }));
     await to.create(
       configMap(
@@ -147,7 +147,7 @@ compareScenarios("objects that are not valid", [
       secret({}, { type: "kubernetes.io/dockerconfigjson", data: { ".dockerconfigjson": "e30=" } }),
     );
   }),
-  scenario("what is immutable", async (to) => {
+  scenario("immutable fields", async (to) => {
     await to.create({ ...configMap({ a: "1" }), immutable: true });
     await to.patch(configMap({}), { merge: { data: { a: "2" } } });
     await to.patch(configMap({}), { merge: { immutable: false } });

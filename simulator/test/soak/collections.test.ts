@@ -37,11 +37,11 @@ compareScenarios("collections", [
     await createFive(to);
     await walk(to, "limit=2");
   }),
-  scenario("pages of a selection", async (to) => {
+  scenario("pages with a label selector", async (to) => {
     await createFive(to);
     await walk(to, "limit=1&labelSelector=app%3Dy");
   }),
-  scenario("pages of a selection by field", async (to) => {
+  scenario("pages with a field selector", async (to) => {
     await createFive(to);
     await walk(to, "limit=1&fieldSelector=metadata.name%3Dd");
     await walk(to, "limit=1&fieldSelector=metadata.name!%3Dd");
@@ -60,13 +60,13 @@ compareScenarios("collections", [
     await get(to, `limit=2&continue=${token}`);
     await get(to, `limit=2&continue=${token}&labelSelector=app%3Dy`);
   }),
-  scenario("limits of all sorts", async (to) => {
+  scenario("large, negative and fractional limits", async (to) => {
     await createFive(to);
     await inTurn(["limit=5", "limit=6", "limit=500", "limit=-1", "limit=1.5"], async (query) =>
       get(to, query),
     );
   }),
-  scenario("tables of a page", async (to) => {
+  scenario("a page as a table", async (to) => {
     await createFive(to);
     await to.send({
       method: "GET",
@@ -74,7 +74,7 @@ compareScenarios("collections", [
       accept: "application/json;as=Table;v=v1;g=meta.k8s.io",
     });
   }),
-  scenario("deleting what is selected by field", async (to) => {
+  scenario("deleting by field selector", async (to) => {
     await createFive(to);
     await remove(to, "fieldSelector=metadata.name%3Db");
     await get(to, "limit=500");
@@ -97,7 +97,7 @@ compareScenarios("collections", [
     await remove(to, "propagationPolicy=Orphan&labelSelector=app%3Dy");
     await get(to, "limit=500");
   }),
-  scenario("deleting with options that are wrong", async (to) => {
+  scenario("deleting with invalid options", async (to) => {
     await createFive(to);
     await inTurn(
       ["labelSelector=%3D", "fieldSelector=data.a%3D1", "propagationPolicy=Odd", "limit=x"],

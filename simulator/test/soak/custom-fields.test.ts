@@ -47,7 +47,7 @@ compareScenarios("fields of custom resources", [
     await to.create(widget({ a: "1", b: "2" }));
     await to.patch(widget({}), { merge: { spec: { b: null } } });
   }),
-  scenario("logical keywords", async (to) => {
+  scenario("oneOf in a schema", async (to) => {
     await serveWidgets(
       to,
       widgetCrd(
@@ -101,7 +101,7 @@ compareScenarios("fields of custom resources", [
     await to.apply(widget({ whole: { b: "1" } }), { as: "bob" });
     await to.apply(widget({ labels: {} }), { as: "alice" });
   }),
-  scenario("open content is owned by guess", async (to) => {
+  scenario("ownership of content without a schema is deduced", async (to) => {
     await serveWidgets(to, widgetCrd(RICH_SPEC));
     await to.apply(widget({ open: { a: { b: [1, { c: "x" }] }, n: null } }), { as: "alice" });
     await to.apply(widget({ open: { a: { d: true } } }), { as: "bob" });

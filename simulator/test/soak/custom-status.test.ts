@@ -88,7 +88,7 @@ compareScenarios("status and scale of custom objects", [
     await to.apply(withCondition("A", "False"), { as: "two", force: "true" }, "status");
     await to.apply(widget({}, { status: {} }), { as: "one" }, "status");
   }),
-  scenario("an apply of the status to what is not there", async (to) => {
+  scenario("a status apply to a missing object", async (to) => {
     await serveWithStatus(to);
     await to.apply(widget({}, { status: { phase: "Ready" } }), { as: "one" }, "status");
   }),

@@ -25,7 +25,7 @@ compareScenarios("custom resources", [
     await to.send({ method: "GET", path: WIDGETS });
     await to.delete(widget({}));
   }),
-  scenario("without a status subresource the generation counts all", async (to) => {
+  scenario("without a status subresource, a status change raises the generation", async (to) => {
     await serveWidgets(to, widgetCrd(objectOf({ a: TEXT })));
     await to.create(widget({ a: "1" }, { status: { b: "1" } }), { as: "alice" });
     await to.patch(widget({}), { merge: { status: { b: "2" } } }, { as: "bob" });
@@ -93,7 +93,7 @@ compareScenarios("custom resources", [
     await to.create(widget({}, { metadata: { name: "x", odd: "field" } }));
     await to.create(widget({}, { metadata: { name: "x", labels: { a: 1 } } }));
   }),
-  scenario("CRDs that are refused", async (to) => {
+  scenario("invalid CRDs", async (to) => {
     await to.create(widgetCrd({ properties: { a: TEXT } }));
     await to.create({ ...widgetCrd(objectOf({})), metadata: { name: "wrong.$ns.example.com" } });
     await to.create(widgetCrd(objectOf({}), { version: { storage: false } }));

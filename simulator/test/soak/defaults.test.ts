@@ -13,7 +13,7 @@ import {
 compareScenarios("defaults", [
   minimal("a ConfigMap", configMap({ a: "1" })),
   minimal("a Secret", secret({ a: "YQ==" })),
-  minimal("a Secret from text", { ...secret({ b: "Yg==" }), stringData: { a: "a", b: "c" } }),
+  minimal("a Secret with stringData", { ...secret({ b: "Yg==" }), stringData: { a: "a", b: "c" } }),
   minimal("a Service", service([{ port: 80 }])),
   minimal(
     "a Service without selector or address",
@@ -21,10 +21,10 @@ compareScenarios("defaults", [
       spec: { clusterIP: "None", ports: [{ port: 80, name: "a", targetPort: "b" }] },
     }),
   ),
-  minimal("a Service on nodes", service([{ port: 80 }], { type: "NodePort" })),
-  minimal("a Service with a balancer", service([{ port: 80 }], { type: "LoadBalancer" })),
+  minimal("a NodePort Service", service([{ port: 80 }], { type: "NodePort" })),
+  minimal("a LoadBalancer Service", service([{ port: 80 }], { type: "LoadBalancer" })),
   minimal(
-    "a Service elsewhere",
+    "an ExternalName Service",
     made("v1", "Service", { spec: { type: "ExternalName", externalName: "example.com" } }),
   ),
   minimal(
@@ -72,7 +72,7 @@ compareScenarios("defaults", [
     }),
   ),
   minimal(
-    "a network policy of egress",
+    "an egress network policy",
     made("networking.k8s.io/v1", "NetworkPolicy", { spec: { podSelector: {}, egress: [{}] } }),
   ),
   minimal(

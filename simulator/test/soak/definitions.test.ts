@@ -51,7 +51,7 @@ compareScenarios("custom resource definitions", [
     await to.get(widget({}));
     await to.patch(widget({}), { merge: { spec: { a: "2" } } }, { as: "bob" });
   }),
-  scenario("an update without a version", async (to) => {
+  scenario("an update without a resourceVersion", async (to) => {
     const made = await to.create(SIMPLE, { as: "alice" });
     await to.update(SIMPLE, { as: "bob" });
     await to.until(WIDGETS);
@@ -59,7 +59,7 @@ compareScenarios("custom resource definitions", [
     await to.update({ ...SIMPLE, metadata }, { as: "bob" });
     if (resourceVersionOf(made) === "") throw new Error("no version");
   }),
-  scenario("what of a CRD is immutable", async (to) => {
+  scenario("immutable fields of a CRD", async (to) => {
     await serveWidgets(to, SIMPLE);
     await inTurn(
       [
@@ -72,7 +72,7 @@ compareScenarios("custom resource definitions", [
       async (spec) => to.patch(SIMPLE, { merge: { spec } }),
     );
   }),
-  scenario("deleting one deletes its objects", async (to) => {
+  scenario("deleting a CRD deletes its objects", async (to) => {
     await serveWidgets(to, SIMPLE);
     await to.create(widget({ a: "1" }));
     await to.delete(SIMPLE);
@@ -105,7 +105,7 @@ compareScenarios("custom resource definitions", [
     );
     await to.get(widget({}));
   }),
-  scenario("versions that are wrong", async (to) => {
+  scenario("invalid versions", async (to) => {
     await inTurn(
       [
         withVersions({ name: "v1" }, { name: "v1", storage: false }),
@@ -117,7 +117,7 @@ compareScenarios("custom resource definitions", [
       async (crd) => to.create(crd),
     );
   }),
-  scenario("names that are wrong", async (to) => {
+  scenario("invalid names", async (to) => {
     await inTurn(
       [
         withNames({ kind: "" }),
@@ -168,7 +168,7 @@ compareScenarios("custom resource definitions", [
       accept: "application/json;as=Table;v=v1;g=meta.k8s.io",
     });
   }),
-  scenario("columns that are wrong", async (to) => {
+  scenario("invalid columns", async (to) => {
     await inTurn(
       [
         { name: "A", type: "text", jsonPath: ".spec.a" },
@@ -202,7 +202,7 @@ compareScenarios("custom resource definitions", [
       async (spec) => to.create(widgetCrd(spec), { dryRun: "All" }),
     );
   }),
-  scenario("list types that are wrong", async (to) => {
+  scenario("invalid list types", async (to) => {
     const items = objectOf({ k: TEXT });
     await inTurn<JsonObject>(
       [

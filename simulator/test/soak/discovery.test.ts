@@ -113,7 +113,7 @@ compareScenarios("discovery", [
       },
     );
   }),
-  scenario("all at once", async (to) => {
+  scenario("aggregated discovery", async (to) => {
     const document = await to.read("/apis", AGGREGATED);
     to.note("kind", [textAt(document, "kind") ?? "", textAt(document, "apiVersion") ?? ""]);
     await inTurn(pick(listAt(document, "items"), "name", GROUPS), async (group) => {
@@ -125,7 +125,7 @@ compareScenarios("discovery", [
       to.note(nameOf(group, "name"), versions);
     });
   }),
-  scenario("the core group at once", async (to) => {
+  scenario("aggregated discovery of the core group", async (to) => {
     const document = await to.read("/api", AGGREGATED);
     await inTurn(listAt(document, "items"), async (group) => {
       const [version] = listAt(group, "versions");

@@ -56,7 +56,7 @@ compareScenarios("field validation", [
     const odd = Object.fromEntries(Array.from({ length: 120 }, (_, index) => [`odd${index}`, 1]));
     await to.create({ ...configMap({}), ...odd }, { fieldValidation: "Strict" });
   }),
-  scenario("names in another case", async (to) => {
+  scenario("field names with the wrong capitalization", async (to) => {
     const wrong: readonly JsonObject[] = [
       { Data: { a: "1" } },
       { metadata: { name: "x", Labels: { a: "1" } } },

@@ -51,7 +51,7 @@ const KNOWN: readonly Scenario[] = [
     );
     await to.create(widget({ a: "bad" }));
   }),
-  scenario("CRDs: what was invalid before is refused", async (to) => {
+  scenario("CRDs: an unchanged value that violates a new schema is rejected", async (to) => {
     const crd = widgetCrd(objectOf({ a: TEXT, b: TEXT }));
     const a = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/a";
     await serveWidgets(to, crd);
@@ -60,7 +60,7 @@ const KNOWN: readonly Scenario[] = [
     await to.untilRefused(widget({ a: "new" }, { metadata: { name: "y" } }));
     await to.patch(widget({}), { merge: { spec: { b: "1" } } });
   }),
-  scenario("CRDs: nulls of applied labels are mended with the next write", async (to) => {
+  scenario("CRDs: null labels from an apply are normalized by the next write", async (to) => {
     await serveWidgets(to, widgetCrd(objectOf({ a: TEXT }), { version: STATUS }));
     const applied = widget({ a: "1" }, { metadata: { name: "x", labels: { b: null } } });
     await to.apply(applied, { as: "alice" });
@@ -107,16 +107,19 @@ const KNOWN: readonly Scenario[] = [
   scenario("ownership: an empty list that Go writes as null has no owner", async (to) => {
     await to.create(made("rbac.authorization.k8s.io/v1", "Role", { rules: [] }));
   }),
-  scenario("ownership: a policy that a Service lost and got again", async (to) => {
-    const own = service([{ port: 80, name: "http" }]);
-    await to.create(own, { as: "alice" });
-    await to.patch(own, { merge: { spec: { type: "ExternalName", externalName: "a.b" } } });
-    await to.patch(own, { merge: { spec: { type: "ClusterIP", externalName: null } } });
-  }),
-  scenario("limits: objects are counted as JSON", async (to) => {
+  scenario(
+    "ownership: a Service's defaulted policy after a change to ExternalName and back",
+    async (to) => {
+      const own = service([{ port: 80, name: "http" }]);
+      await to.create(own, { as: "alice" });
+      await to.patch(own, { merge: { spec: { type: "ExternalName", externalName: "a.b" } } });
+      await to.patch(own, { merge: { spec: { type: "ClusterIP", externalName: null } } });
+    },
+  ),
+  scenario("limits: object size is measured as JSON", async (to) => {
     await to.create(configMap({ a: '"'.repeat(1_000_000) }));
   }),
-  scenario("tables and OpenAPI: documents tell less", async (to) => {
+  scenario("tables and OpenAPI: documents have less detail", async (to) => {
     await to.send({ method: "GET", path: "/openapi/v3/apis/apps/v1" });
   }),
   scenario("tables and OpenAPI: cells of paths with two dots are empty", async (to) => {
@@ -130,7 +133,7 @@ const KNOWN: readonly Scenario[] = [
       accept: "application/json;as=Table;v=v1;g=meta.k8s.io",
     });
   }),
-  scenario("HTTP: there is no protobuf in answers", async (to) => {
+  scenario("HTTP: responses are never protobuf", async (to) => {
     await to.send({
       method: "GET",
       path: "/api/v1/namespaces/$ns/configmaps",

@@ -43,11 +43,11 @@ compareScenarios("leases and events", [
     await to.update(lease(next), { as: "b" });
     await to.patch(lease({}), { merge: { spec: { renewTime: "2024-01-01T00:00:09Z" } } });
   }),
-  scenario("a lease by PUT to a free name", async (to) => {
+  scenario("a PUT creates a missing lease", async (to) => {
     await to.update(lease({ holderIdentity: "a" }), { as: "a" });
     await to.update({ ...lease({}), metadata: { name: "x", resourceVersion: "5" } }, { as: "a" });
   }),
-  scenario("leases that are wrong", async (to) => {
+  scenario("invalid leases", async (to) => {
     await inTurn<JsonObject>(
       [
         { leaseDurationSeconds: 0 },
@@ -67,7 +67,7 @@ compareScenarios("leases and events", [
     await to.apply(lease({ holderIdentity: "b" }), { as: "b", force: "true" });
     await to.apply(lease({}), { as: "a" });
   }),
-  scenario("an event is counted", async (to) => {
+  scenario("an event's count is patched", async (to) => {
     await to.create(event(), { as: "c" });
     await to.patch(
       event(),
@@ -76,7 +76,7 @@ compareScenarios("leases and events", [
     );
     await to.get(event());
   }),
-  scenario("an event of the newer group", async (to) => {
+  scenario("an event of events.k8s.io", async (to) => {
     await to.create(
       {
         apiVersion: "events.k8s.io/v1",
@@ -95,7 +95,7 @@ compareScenarios("leases and events", [
     );
     await to.send({ method: "GET", path: "/apis/events.k8s.io/v1/namespaces/$ns/events/y" });
   }),
-  scenario("events that are wrong", async (to) => {
+  scenario("invalid events", async (to) => {
     await inTurn<JsonObject>(
       [
         { involvedObject: { kind: "Pod", name: "p", namespace: "elsewhere" } },

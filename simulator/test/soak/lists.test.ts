@@ -64,11 +64,11 @@ compareScenarios("lists", [
     await to.apply(withContainers("a"), { as: "bob" });
     await to.apply(withContainers("c"), { as: "alice" });
   }),
-  scenario("removing an item that only one owns", async (to) => {
+  scenario("removing an item with a single owner", async (to) => {
     await to.apply(withEnv("A", "B"), { as: "alice" });
     await to.apply(withEnv("A"), { as: "alice" });
   }),
-  scenario("removing an item with a field of another inside", async (to) => {
+  scenario("removing an item in which another manager owns a field", async (to) => {
     await to.apply(withEnv("A", "B"), { as: "alice" });
     await to.patch(
       withEnv(),
@@ -104,7 +104,7 @@ compareScenarios("lists", [
     await to.apply(withEnv("C", "B", "A"), { as: "alice" });
     await to.apply(withEnv("B", "D", "A", "C"), { as: "alice" });
   }),
-  scenario("items of others keep their place", async (to) => {
+  scenario("other managers' items keep their position", async (to) => {
     await to.apply(withEnv("A", "B", "C"), { as: "alice" });
     await to.apply(withEnv("X", "C", "Y", "A"), { as: "bob" });
     await to.apply(withEnv("C", "A"), { as: "alice" });
@@ -122,7 +122,7 @@ compareScenarios("lists", [
     await to.apply(withContainers("a", "a"), { as: "alice" });
     await to.apply(service([HTTP, { ...HTTP, name: "again" }]), { as: "alice" });
   }),
-  scenario("duplicate items that came by an update", async (to) => {
+  scenario("duplicate items written by an update", async (to) => {
     await to.create(withEnv("A", "A", "B"), { as: "alice" });
     await to.apply(withEnv("B"), { as: "bob" });
     await to.apply(withEnv("A"), { as: "bob", force: "true" });
@@ -132,11 +132,11 @@ compareScenarios("lists", [
       { as: "carol" },
     );
   }),
-  scenario("a key that is left out", async (to) => {
+  scenario("an item without its key", async (to) => {
     await to.apply(deployment([{ image: "web:1.0.0" }]), { as: "alice" });
     await to.apply(service([{ name: "http" }]), { as: "alice" });
   }),
-  scenario("atomic lists belong to one", async (to) => {
+  scenario("an atomic list is owned as a whole", async (to) => {
     await to.apply(withArgs("a", "b"), { as: "alice" });
     await to.apply(withArgs("a", "b"), { as: "bob" });
     await to.apply(withArgs("a"), { as: "bob" });

@@ -41,7 +41,7 @@ compareScenarios("namespaces, nodes and reviews", [
     });
     await to.get(SPACE);
   }),
-  scenario("namespaces that stay", async (to) => {
+  scenario("system namespaces cannot be deleted", async (to) => {
     await inTurn(["default", "kube-system", "kube-public"], async (name) =>
       to.send({ method: "DELETE", path: `/api/v1/namespaces/${name}?dryRun=All` }),
     );
@@ -108,7 +108,7 @@ compareScenarios("namespaces, nodes and reviews", [
     await to.send({ method: "POST", path, body: eviction });
     await to.get(pod([]));
   }),
-  scenario("what may be done", async (to) => {
+  scenario("self subject access reviews", async (to) => {
     await to.send({
       method: "POST",
       path: "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",

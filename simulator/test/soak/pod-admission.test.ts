@@ -11,7 +11,7 @@ function classOf(value: number, rest: JsonObject = {}): JsonObject {
 }
 
 compareScenarios("admission of pods", [
-  scenario("a priority class gives its value", async (to) => {
+  scenario("a pod gets the value of its priority class", async (to) => {
     await to.create(classOf(1000, { preemptionPolicy: "Never", description: "d" }));
     await to.create(pod([container("a")], { priorityClassName: "$ns-wide" }));
     await to.create(
@@ -32,7 +32,7 @@ compareScenarios("admission of pods", [
       async (spec) => to.create(pod([container("a")], spec), { dryRun: "All" }),
     );
   }),
-  scenario("priority classes that are wrong, and changed", async (to) => {
+  scenario("invalid priority classes, and updates", async (to) => {
     await inTurn(
       [
         classOf(1_000_000_001),
@@ -72,7 +72,7 @@ compareScenarios("admission of pods", [
       metadata: { name: "z" },
     });
   }),
-  scenario("tolerations of the pod's own", async (to) => {
+  scenario("a pod's own tolerations and the default ones", async (to) => {
     const key = "node.kubernetes.io/not-ready";
     await inTurn<JsonObject>(
       [
@@ -89,7 +89,7 @@ compareScenarios("admission of pods", [
     await to.create(clusterWide("node.k8s.io/v1", "RuntimeClass", { handler: "runc" }));
     await to.create(pod([container("a")], { runtimeClassName: "$ns-wide" }));
   }),
-  scenario("qualities of service", async (to) => {
+  scenario("QoS classes", async (to) => {
     const both = { cpu: "1", memory: "1Gi" };
     await inTurn<JsonObject>(
       [
@@ -103,7 +103,7 @@ compareScenarios("admission of pods", [
       async (resources) => to.create(pod([container("a", { resources })]), { dryRun: "All" }),
     );
   }),
-  scenario("gates and what a waiting pod may change", async (to) => {
+  scenario("mutable fields of a pod with scheduling gates", async (to) => {
     await to.create(pod([container("a")], { schedulingGates: [{ name: "example.com/wait" }] }));
     await inTurn<JsonObject>(
       [
@@ -115,7 +115,7 @@ compareScenarios("admission of pods", [
       async (spec) => to.patch(pod([]), { merge: { spec } }),
     );
   }),
-  scenario("what of a pod may change", async (to) => {
+  scenario("mutable fields of a pod", async (to) => {
     await to.create(pod([container("a"), container("b")]));
     await inTurn<JsonObject>(
       [

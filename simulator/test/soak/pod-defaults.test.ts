@@ -62,7 +62,7 @@ compareScenarios("defaults of pods and workloads", [
     ),
   ),
   minimal(
-    "a pod that is guaranteed",
+    "a pod with Guaranteed QoS",
     pod([
       container("a", {
         resources: { requests: { cpu: "1", memory: "1Gi" }, limits: { cpu: "1", memory: "1Gi" } },
@@ -76,11 +76,11 @@ compareScenarios("defaults of pods and workloads", [
   minimal("a pod without a token", pod([container("a")], { automountServiceAccountToken: false })),
   minimal("a Deployment", deployment()),
   minimal(
-    "a Deployment that recreates",
+    "a Deployment with the Recreate strategy",
     deployment([container("a")], { spec: { strategy: { type: "Recreate" } } }),
   ),
   minimal(
-    "a Deployment with half a strategy",
+    "a Deployment with a partial strategy",
     deployment([container("a")], { spec: { strategy: { rollingUpdate: { maxSurge: 1 } } } }),
   ),
   minimal(
@@ -96,7 +96,7 @@ compareScenarios("defaults of pods and workloads", [
     }),
   ),
   minimal(
-    "a StatefulSet that waits",
+    "a StatefulSet with the OnDelete strategy",
     workload("StatefulSet", { updateStrategy: { type: "OnDelete" } }),
   ),
   minimal("a DaemonSet", workload("DaemonSet")),

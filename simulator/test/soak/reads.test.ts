@@ -34,14 +34,14 @@ compareScenarios("reads", [
   scenario("the manager's name comes from the user agent", async (to) => {
     await to.create(configMap({ a: "1" }));
   }),
-  scenario("what is not there", async (to) => {
+  scenario("missing objects", async (to) => {
     await to.get(configMap({}));
     await to.get(deployment());
     await get(to, "/api/v1/namespaces/nowhere/configmaps");
     await get(to, "/api/v1/namespaces/nowhere");
     await get(to, "/api/v1/nodes/none");
   }),
-  scenario("paths that lead nowhere", async (to) => {
+  scenario("unknown paths", async (to) => {
     await get(to, "/api/v1/namespaces/$ns/nonsense");
     await get(to, "/apis/nonsense/v1/things");
     await get(to, "/apis/apps/v9/deployments");
@@ -51,7 +51,7 @@ compareScenarios("reads", [
     await get(to, "/api/v1/namespaces/$ns/configmaps/x/y/z");
     await get(to, "/apis/apps/v1/namespaces/$ns/configmaps");
   }),
-  scenario("methods that a path does not have", async (to) => {
+  scenario("unsupported methods", async (to) => {
     await to.send({ method: "PUT", path: MAPS, body: configMap({}) });
     await to.send({ method: "POST", path: `${MAPS}/x`, body: configMap({}) });
     await to.send({
@@ -87,7 +87,7 @@ compareScenarios("reads", [
       await get(to, `${MAPS}?labelSelector=${encodeURIComponent(selector)}`);
     }
   }),
-  scenario("selectors that are wrong", async (to) => {
+  scenario("invalid selectors", async (to) => {
     for (const selector of [
       "app=",
       "=x",
@@ -157,7 +157,7 @@ compareScenarios("reads", [
     await get(to, `${MAPS}/a?includeObject=Metadata`, TABLE);
     await get(to, `${MAPS}?includeObject=Odd`, TABLE);
   }),
-  scenario("accepting what there is not", async (to) => {
+  scenario("unsupported Accept headers", async (to) => {
     await to.create(configMap({}));
     await get(to, `${MAPS}/x`, "text/html");
     await get(to, `${MAPS}/x`, "application/json;as=Nonsense;v=v1;g=meta.k8s.io");

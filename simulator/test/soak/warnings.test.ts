@@ -75,7 +75,7 @@ compareScenarios("warnings", [
       dryRun: "All",
     });
   }),
-  scenario("of a template, each time that it changes", async (to) => {
+  scenario("of a Deployment's template, on each update", async (to) => {
     await to.create(deployment([container("a", TWICE)]));
     await to.patch(deployment(), { merge: { metadata: { labels: { a: "1" } } } });
     await to.patch(deployment(), { merge: { spec: { replicas: 3 } } });
@@ -99,7 +99,7 @@ compareScenarios("warnings", [
       dryRun: "All",
     });
   }),
-  scenario("of networks", async (to) => {
+  scenario("of Ingresses and Services", async (to) => {
     const annotations = { "kubernetes.io/ingress.class": "x" };
     await to.create(
       made("networking.k8s.io/v1", "Ingress", {
@@ -129,7 +129,7 @@ compareScenarios("warnings", [
     );
     await to.create(service([{ port: 80 }, { port: 80, name: "b" }]), { dryRun: "All" });
   }),
-  scenario("of what is cluster-wide", async (to) => {
+  scenario("of cluster-scoped and other kinds", async (to) => {
     const hostPath = { path: "/x" };
     const volume = { capacity: { storage: "1Gi" }, accessModes: ["ReadWriteOnce"] };
     await inTurn<JsonObject>(

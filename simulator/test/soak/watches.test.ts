@@ -15,7 +15,7 @@ const X = configMap({});
 const CHANGES_MAX = 2000;
 
 compareScenarios("watches", [
-  scenario("what happens after a version", async (to) => {
+  scenario("events after a resourceVersion", async (to) => {
     const created = await to.create(configMap({ a: "1" }));
     await to.patch(X, { merge: { data: { a: "2" } } });
     await to.delete(X);
@@ -23,7 +23,7 @@ compareScenarios("watches", [
       count: 2,
     });
   }),
-  scenario("what is there first, then what comes", async (to) => {
+  scenario("existing objects first, then changes", async (to) => {
     await to.create(configMap({ a: "1" }));
     await to.watch(`${MAPS}?watch=1`, {
       count: 3,
@@ -54,7 +54,7 @@ compareScenarios("watches", [
     await to.create(configMap({ a: "1" }));
     await to.watch(`${MAPS}?watch=true&fieldSelector=metadata.name%3Dx`, { count: 1 });
   }),
-  scenario("the old form of the path", async (to) => {
+  scenario("the deprecated /watch/ path", async (to) => {
     await to.create(configMap({ a: "1" }));
     await to.watch("/api/v1/watch/namespaces/$ns/configmaps", { count: 1 });
   }),
@@ -65,7 +65,7 @@ compareScenarios("watches", [
       { count: 2 },
     );
   }),
-  scenario("a version that is not kept any more", async (to) => {
+  scenario("an expired resourceVersion", async (to) => {
     await serveWidgets(to, widgetCrd(objectOf({ count: { type: "integer" } })));
     await to.create(widget({ count: -1 }));
     await inTurn(Array.from({ length: CHANGES_MAX / 50 + 1 }), async (_, chunk) =>
@@ -80,7 +80,7 @@ compareScenarios("watches", [
     );
     await to.watch(`${WIDGETS}?watch=true&resourceVersion=1`, { count: 1 });
   }),
-  scenario("wrong options of a watch", async (to) => {
+  scenario("invalid watch options", async (to) => {
     for (const query of [
       "resourceVersion=x",
       "sendInitialEvents=true",
@@ -91,11 +91,11 @@ compareScenarios("watches", [
       await to.send({ method: "GET", path: `${MAPS}?watch=true&${query}` });
     }
   }),
-  scenario("a watch ends in time", async (to) => {
+  scenario("a watch closes after timeoutSeconds", async (to) => {
     await to.create(configMap({}));
     await to.watch(`${MAPS}?watch=true&timeoutSeconds=1`, { count: 5 });
   }),
-  scenario("a watch of tables", async (to) => {
+  scenario("a modification after a resourceVersion", async (to) => {
     const created = await to.create(configMap({ a: "1" }));
     await to.patch(X, { merge: { data: { a: "2" } } });
     await to.watch(`${MAPS}?watch=true&resourceVersion=${resourceVersionOf(created)}`, {

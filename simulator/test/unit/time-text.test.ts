@@ -3,8 +3,8 @@ import { timeOf, timeText } from "../../src/base/time-text.ts";
 
 test.each([
   ["whole seconds", 1_767_225_600_000, "2026-01-01T00:00:00Z"],
-  ["parts of seconds, which are cut off", 1_767_225_600_999, "2026-01-01T00:00:00Z"],
-  ["a time beyond the last that can be said", 8_000_000_000_000_000, "9999-12-31T23:59:59Z"],
+  ["fractions of a second are truncated", 1_767_225_600_999, "2026-01-01T00:00:00Z"],
+  ["a time after the year 9999 is capped", 8_000_000_000_000_000, "9999-12-31T23:59:59Z"],
 ])("%s: %d is %s", (_, atMs, text) => {
   expect(timeText(atMs)).toBe(text);
 });

@@ -18,11 +18,11 @@ compareScenarios("server-side apply", [
   scenario("creates a Deployment with its defaults", async (to) => {
     await to.apply(WEB, { as: "alice" });
   }),
-  scenario("the same again changes nothing", async (to) => {
+  scenario("applying a ConfigMap again changes nothing", async (to) => {
     await to.apply(configMap({ a: "1" }), { as: "alice" });
     await to.apply(configMap({ a: "1" }), { as: "alice" });
   }),
-  scenario("the same of a Deployment again changes nothing", async (to) => {
+  scenario("applying a Deployment again changes nothing", async (to) => {
     await to.apply(WEB, { as: "alice" });
     await to.apply(WEB, { as: "alice" });
   }),
@@ -37,7 +37,7 @@ compareScenarios("server-side apply", [
     await to.apply(configMap({ a: "1", b: "2" }), { as: "alice" });
     await to.apply(configMap({ a: "1" }), { as: "alice" });
   }),
-  scenario("leaving a field with a default out brings the default", async (to) => {
+  scenario("omitting a field restores its default", async (to) => {
     await to.apply(WEB, { as: "alice" });
     await to.apply(deployment(), { as: "alice" });
   }),
@@ -70,7 +70,7 @@ compareScenarios("server-side apply", [
     await to.apply(configMap({ a: "2" }), { as: "bob", force: "true" });
     await to.apply(configMap({ b: "1" }), { as: "alice" });
   }),
-  scenario("force with the last field of another leaves no empty entry", async (to) => {
+  scenario("forcing another manager's last field leaves no empty entry", async (to) => {
     await to.apply(configMap({ a: "1" }), { as: "alice" });
     await to.apply(configMap({ a: "2" }), { as: "bob", force: "true" });
   }),
@@ -185,7 +185,7 @@ compareScenarios("server-side apply", [
       { as: "alice" },
     );
   }),
-  scenario("unknown fields by validation", async (to) => {
+  scenario("unknown fields in each fieldValidation mode", async (to) => {
     const odd = deployment([container("web")], { spec: { surprise: 1 } });
     await to.apply(odd, { as: "alice", fieldValidation: "Strict" });
     await to.apply(odd, { as: "alice", fieldValidation: "Warn" });
@@ -214,7 +214,7 @@ compareScenarios("server-side apply", [
     await to.apply(configMap({}), { as: "" });
     await to.apply(configMap({}), { as: "with space and ünïcode" });
   }),
-  scenario("a quantity in other words is no change", async (to) => {
+  scenario("an equal quantity in another notation is no change", async (to) => {
     await to.apply(asked("1000m", "1024Mi"), { as: "alice" });
     await to.apply(asked("1", "1Gi"), { as: "alice" });
     await to.apply(asked("1", "1Gi"), { as: "bob" });

@@ -156,7 +156,7 @@ compareScenarios("changes", [
       made(`${RBAC}/v1`, "Role", { rules: [{ nonResourceURLs: ["/"], verbs: ["get"] }] }),
     );
   }),
-  scenario("of classes of storage and ingresses", async (to) => {
+  scenario("of a StorageClass and an IngressClass", async (to) => {
     const storage = clusterWide("storage.k8s.io/v1", "StorageClass", { provisioner: "a.b/c" });
     await to.create(storage);
     await inTurn<JsonObject>(

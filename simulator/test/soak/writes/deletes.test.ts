@@ -29,7 +29,7 @@ compareScenarios("deletes", [
     await to.patch(X, { merge: { data: { a: "1" } } });
     await to.delete(X, { preconditions: { resourceVersion: resourceVersionOf(made) } });
   }),
-  scenario("a finalizer keeps it", async (to) => {
+  scenario("a finalizer blocks the deletion", async (to) => {
     await to.create(configMap({}, { finalizers: ["example.com/a", "example.com/b"] }));
     await to.delete(X);
     await to.get(X);
@@ -71,7 +71,7 @@ compareScenarios("deletes", [
     await to.get(deployment());
     await to.delete(deployment(), { propagationPolicy: "Foreground" });
   }),
-  scenario("orphanDependents of old", async (to) => {
+  scenario("the deprecated orphanDependents option", async (to) => {
     await to.create(workload("ReplicaSet"));
     await to.delete(workload("ReplicaSet"), { orphanDependents: true });
     await to.delete(workload("ReplicaSet"), {
@@ -79,7 +79,7 @@ compareScenarios("deletes", [
       propagationPolicy: "Foreground",
     });
   }),
-  scenario("options that are wrong", async (to) => {
+  scenario("invalid options", async (to) => {
     await to.create(X);
     await to.delete(X, { propagationPolicy: "Sideways" });
     await to.delete(X, { gracePeriodSeconds: -1 });

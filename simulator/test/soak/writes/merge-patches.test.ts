@@ -30,7 +30,7 @@ compareScenarios("merge patches", [
     await to.create(configMap({ a: "1" }), { as: "alice" });
     await to.patch(X, { merge: { data: null } }, { as: "bob" });
   }),
-  scenario("merge patches that are no objects", async (to) => {
+  scenario("merge patches that are not objects", async (to) => {
     await to.create(configMap({ a: "1" }));
     await to.patch(X, { merge: [] });
     await to.patch(X, { merge: "text" });

@@ -13,7 +13,7 @@ function owned(...ownerReferences: readonly JsonObject[]): JsonObject {
 }
 
 compareScenarios("owner references, finalizers and generated names", [
-  scenario("references that are wrong", async (to) => {
+  scenario("invalid references", async (to) => {
     const { uid: _uid, ...withoutUid } = OWNER;
     await inTurn(
       [
@@ -48,7 +48,7 @@ compareScenarios("owner references, finalizers and generated names", [
     await to.patch(configMap({}), { merge: { metadata: { ownerReferences: [other] } } });
     await to.patch(configMap({}), { merge: { metadata: { ownerReferences: null } } });
   }),
-  scenario("an owner's deletion is blocked", async (to) => {
+  scenario("a reference with blockOwnerDeletion", async (to) => {
     await to.create(owned({ ...OWNER, blockOwnerDeletion: true, controller: true }));
     await to.get(configMap({}));
   }),

@@ -8,7 +8,7 @@ const WEB = deployment([container("web", { env: [{ name: "A", value: "1" }] })],
 });
 
 compareScenarios("patches of all kinds", [
-  scenario("patches of an object that is not there", async (to) => {
+  scenario("patches of a missing object", async (to) => {
     await to.patch(X, { merge: {} });
     await to.patch(X, { json: [] });
     await to.patch(X, { strategic: {} });
@@ -31,7 +31,7 @@ compareScenarios("patches of all kinds", [
     await to.patch(WEB, { strategic: { spec: { replicas: "x" } } });
     await to.patch(WEB, { json: [{ op: "replace", path: "/spec/replicas", value: "x" }] });
   }),
-  scenario("patches that make it invalid", async (to) => {
+  scenario("patches that make the object invalid", async (to) => {
     await to.create(WEB);
     await to.patch(WEB, { merge: { spec: { replicas: -1 } } });
     await to.patch(WEB, { merge: { spec: { selector: { matchLabels: { app: "y" } } } } });
@@ -49,7 +49,7 @@ compareScenarios("patches of all kinds", [
     await to.patch(secret({}), { merge: { data: { a: "not base64!" } } });
     await to.patch(secret({}), { merge: { type: "other" } });
   }),
-  scenario("a pod's image may change, its name not", async (to) => {
+  scenario("a pod's image may change, but not its restartPolicy", async (to) => {
     await to.create(pod([container("web")]));
     await to.patch(pod([]), {
       strategic: { spec: { containers: [{ name: "web", image: "web:2.0.0" }] } },

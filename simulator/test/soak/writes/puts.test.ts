@@ -56,7 +56,7 @@ function put(object: JsonObject): Scenario {
 
 compareScenarios("puts", [
   ...OBJECTS.map(put),
-  scenario("a PUT without a name, and with another", async (to) => {
+  scenario("a PUT with a missing or different name", async (to) => {
     const path = "/api/v1/namespaces/$ns/endpoints/x";
     await inTurn<JsonObject>(
       [{}, { name: "y" }, { name: "x", namespace: "y" }, { generateName: "x" }],

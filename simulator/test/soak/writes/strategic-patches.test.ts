@@ -33,7 +33,7 @@ compareScenarios("strategic merge patches", [
       { as: "bob" },
     );
   }),
-  scenario("a strategic patch keeps the order that it is told", async (to) => {
+  scenario("a strategic patch follows $setElementOrder", async (to) => {
     await to.create(deployment([container("a"), container("b"), container("c")]));
     await to.patch(
       WEB,

@@ -57,7 +57,7 @@ compareScenarios("subresources and generation", [
       { as: "other", subresource: "status" },
     );
   }),
-  scenario("the rest is ignored by the status subresource", async (to) => {
+  scenario("the status subresource ignores other fields", async (to) => {
     const made = await to.create(WEB, { as: "alice" });
     await to.update(
       { ...made, spec: deployment([container("other")])["spec"] ?? {}, status: { replicas: 2 } },
@@ -77,7 +77,7 @@ compareScenarios("subresources and generation", [
     );
     await to.get(WEB);
   }),
-  scenario("the first apply is to the status of a pod that goes away", async (to) => {
+  scenario("the first apply is to the status of a terminating pod", async (to) => {
     const held = { name: "x", finalizers: ["example.com/a"] };
     await to.create({ ...pod([container("a")]), metadata: held }, { as: "alice" });
     await to.patch(pod([]), { merge: { metadata: { managedFields: [{}] } } });
@@ -85,7 +85,7 @@ compareScenarios("subresources and generation", [
     const conditions = [{ type: "Ready", status: "True" }];
     await to.apply(only(pod([]), { status: { conditions } }), { as: "bob" }, "status");
   }),
-  scenario("statuses that are wrong", async (to) => {
+  scenario("invalid statuses", async (to) => {
     const kinds = ["Deployment", "StatefulSet", "ReplicaSet"];
     await inTurn(kinds, async (kind) => to.create(workload(kind)));
     await inTurn<JsonObject>(
@@ -118,10 +118,10 @@ compareScenarios("subresources and generation", [
     );
     await to.apply(only(WEB, {}), { as: "other" }, "status");
   }),
-  scenario("apply to the status of an object that is not there", async (to) => {
+  scenario("apply to the status of a missing object", async (to) => {
     await to.apply(only(WEB, { status: { replicas: 2 } }), { as: "controller" }, "status");
   }),
-  scenario("a status of a kind without one", async (to) => {
+  scenario("a kind without a status subresource", async (to) => {
     await to.create(configMap({}));
     await to.get(configMap({}), {}, "status");
     await to.patch(configMap({}), { merge: {} }, { subresource: "status" });
@@ -182,7 +182,7 @@ compareScenarios("subresources and generation", [
       body: scaleOf(2),
     });
   }),
-  scenario("the scale of a kind without one", async (to) => {
+  scenario("a kind without a scale subresource", async (to) => {
     await to.create(workload("DaemonSet"));
     await to.send({ method: "GET", path: "/apis/apps/v1/namespaces/$ns/daemonsets/x/scale" });
   }),

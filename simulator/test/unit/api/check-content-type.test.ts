@@ -7,20 +7,20 @@ const PROTOBUF = "application/vnd.kubernetes.protobuf";
 const STRATEGIC = "application/strategic-merge-patch+json";
 
 test.each<[string, string, string]>([
-  ["create built-in", "", "taken"],
-  ["create built-in", "application/json", "taken"],
-  ["create built-in", "application/yaml", "taken"],
-  ["create built-in", PROTOBUF, "taken"],
-  ["create custom", PROTOBUF, "refused"],
-  ["create built-in", "text/plain", "refused"],
-  ["update custom", "application/x-www-form-urlencoded", "refused"],
-  ["delete built-in", "text/plain", "refused"],
-  ["get built-in", "text/plain", "refused"],
-  ["patch built-in", STRATEGIC, "taken"],
-  ["patch custom", STRATEGIC, "refused"],
-  ["patch built-in", "application/apply-patch+yaml", "taken"],
-  ["patch built-in", "application/json", "refused"],
-  ["patch built-in", "", "refused"],
+  ["create built-in", "", "accepted"],
+  ["create built-in", "application/json", "accepted"],
+  ["create built-in", "application/yaml", "accepted"],
+  ["create built-in", PROTOBUF, "accepted"],
+  ["create custom", PROTOBUF, "rejected"],
+  ["create built-in", "text/plain", "rejected"],
+  ["update custom", "application/x-www-form-urlencoded", "rejected"],
+  ["delete built-in", "text/plain", "rejected"],
+  ["get built-in", "text/plain", "rejected"],
+  ["patch built-in", STRATEGIC, "accepted"],
+  ["patch custom", STRATEGIC, "rejected"],
+  ["patch built-in", "application/apply-patch+yaml", "accepted"],
+  ["patch built-in", "application/json", "rejected"],
+  ["patch built-in", "", "rejected"],
 ])("%s, with a body of type '%s': %s", (what, contentType, expected) => {
   const [name = "", kind] = what.split(" ");
   const verb = VERBS.find((each) => each === name) ?? "get";
@@ -30,14 +30,14 @@ test.each<[string, string, string]>([
 
 test("a delete without a body may have any content type", () => {
   const sent = { verb: "delete" as const, isCustom: false, contentType: "text/plain" };
-  expect(outcome({ ...sent, hasBody: false })).toBe("taken");
+  expect(outcome({ ...sent, hasBody: false })).toBe("accepted");
 });
 
 function outcome(sent: Parameters<typeof checkContentType>[0]): string {
   try {
     checkContentType(sent);
-    return "taken";
+    return "accepted";
   } catch {
-    return "refused";
+    return "rejected";
   }
 }

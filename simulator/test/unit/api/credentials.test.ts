@@ -50,7 +50,7 @@ test("the files have mode 0600, and temporary files are removed", async () => {
 
 test.each<[string, (folder: string) => unknown]>([
   [
-    "cut off",
+    "truncated",
     (folder) =>
       writeFileSync(
         join(folder, "tls.crt"),
@@ -59,10 +59,10 @@ test.each<[string, (folder: string) => unknown]>([
   ],
   ["missing", (folder) => rmSync(join(folder, "tls.key"))],
   [
-    "of another key",
+    "paired with another key",
     async (folder) => writeFileSync(join(folder, "tls.key"), (await makeCertificate(NOW)).key),
   ],
-  ["no key at all", (folder) => writeFileSync(join(folder, "tls.key"), "secret")],
+  ["paired with an unparsable key", (folder) => writeFileSync(join(folder, "tls.key"), "secret")],
 ])("a certificate that is %s is replaced, and the token is kept", async (_, damage) => {
   const folder = newFolder();
   const first = await loadOrCreateCredentials(folder, NOW);
@@ -74,9 +74,9 @@ test.each<[string, (folder: string) => unknown]>([
 });
 
 test.each([
-  ["good for months", 4 * 365, "kept"],
-  ["about to end", 5 * 365 - 29, "new"],
-  ["from the future", -2, "new"],
+  ["valid for months is kept", 4 * 365, "kept"],
+  ["about to expire is replaced", 5 * 365 - 29, "new"],
+  ["not yet valid is replaced", -2, "new"],
 ])("a certificate that is %s", async (_, days, expected) => {
   const folder = newFolder();
   const first = await loadOrCreateCredentials(folder, NOW);

@@ -32,17 +32,17 @@ const SCHEMAS = ["components", "schemas"];
 
 test.each<[string, readonly string[], string]>([
   [
-    "lists say how they merge",
+    "lists have their merge strategy",
     ["io.k8s.api.core.v1.PodSpec", "properties", "containers"],
     '{"items":{"$ref":"#/components/schemas/io.k8s.api.core.v1.Container"},"type":"array","x-kubernetes-list-map-keys":["name"],"x-kubernetes-list-type":"map","x-kubernetes-patch-merge-key":"name","x-kubernetes-patch-strategy":"merge"}',
   ],
   [
-    "kinds are marked",
+    "kinds have their group and version",
     ["io.k8s.api.apps.v1.Deployment", "x-kubernetes-group-version-kind"],
     '[{"group":"apps","kind":"Deployment","version":"v1"}]',
   ],
   [
-    "quantities",
+    "a quantity is a string or a number",
     ["io.k8s.apimachinery.pkg.api.resource.Quantity"],
     '{"oneOf":[{"type":"string"},{"type":"number"}]}',
   ],

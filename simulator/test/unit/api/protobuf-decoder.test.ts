@@ -50,14 +50,14 @@ const POD = Buffer.from("k8s\0");
 
 test.each<[string, Buffer, string]>([
   ["JSON", Buffer.from("{}"), "does not appear to be a protobuf message"],
-  ["nothing", Buffer.alloc(0), "does not appear to be a protobuf message"],
+  ["an empty body", Buffer.alloc(0), "does not appear to be a protobuf message"],
   ["the prefix alone", POD, 'no kind "" is registered'],
   ["a kind of a CRD", envelope("example.com/v1", "Widget"), 'no kind "Widget" is registered'],
   ["a length beyond the end", Buffer.concat([POD, Buffer.from([0x0a, 0xff])]), "unexpected EOF"],
-  ["an endless number", Buffer.concat([POD, Buffer.alloc(20, 0xff)]), "proto: integer overflow"],
-  ["a group", Buffer.concat([POD, Buffer.from([0x0b])]), "proto: illegal wireType 3"],
+  ["an overlong varint", Buffer.concat([POD, Buffer.alloc(20, 0xff)]), "proto: integer overflow"],
+  ["the group wire type", Buffer.concat([POD, Buffer.from([0x0b])]), "proto: illegal wireType 3"],
   [
-    "JSON that cannot be read inside of it",
+    "invalid embedded JSON",
     envelope("apps/v1", "ControllerRevision", proto.message(2, proto.text(1, "{"))),
     "unexpected end of JSON input",
   ],

@@ -60,6 +60,6 @@ function outcome(method: string, url: string): string {
   try {
     return chooseVerb(method, target, new URLSearchParams(query)) ?? "no path";
   } catch (error) {
-    return error instanceof StatusError ? String(error.code) : "defect";
+    return error instanceof StatusError ? String(error.code) : "internal error";
   }
 }

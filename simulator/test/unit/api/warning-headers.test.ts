@@ -3,13 +3,13 @@ import { warningHeaders } from "../../../src/api/http/reply.ts";
 
 test.each<[string, readonly string[], readonly string[]]>([
   [
-    "quotes and backslashes",
+    "escapes quotes and backslashes",
     ['unknown field "a\\b"'],
     [String.raw`299 - "unknown field \"a\\b\""`],
   ],
   ["line breaks cannot end the header", ["a\r\nSet-Cookie: b"], ['299 - "a  Set-Cookie: b"']],
-  ["twice the same", ["a", "a"], ['299 - "a"']],
-  ["bytes of UTF-8", ["ü"], ['299 - "Ã¼"']],
+  ["drops duplicates", ["a", "a"], ['299 - "a"']],
+  ["sends UTF-8 bytes", ["ü"], ['299 - "Ã¼"']],
 ])("%s", (_, warnings, expected) => {
   expect(warningHeaders(warnings)).toEqual(expected);
 });

@@ -7,23 +7,43 @@ const IN = { app: "x" };
 const OUT = { app: "y" };
 
 test.each<[string, Change, string]>([
-  ["a new one", change("added", { after: IN }), "ADDED app=x @9"],
-  ["a new one that is not selected", change("added", { after: OUT }), "-"],
-  ["a change", change("modified", { before: IN, after: IN }), "MODIFIED app=x @9"],
+  ["a new matching object is ADDED", change("added", { after: IN }), "ADDED app=x @9"],
+  ["a new object that does not match gives no event", change("added", { after: OUT }), "-"],
   [
-    "one that comes into the selection",
+    "a changed matching object is MODIFIED",
+    change("modified", { before: IN, after: IN }),
+    "MODIFIED app=x @9",
+  ],
+  [
+    "an object that starts to match is ADDED",
     change("modified", { before: OUT, after: IN }),
     "ADDED app=x @9",
   ],
   [
-    "one that leaves the selection is told as it was, with the version of the change",
+    "an object that stops matching is DELETED, with its old content and the new version",
     change("modified", { before: IN, after: OUT }),
     "DELETED app=x @9",
   ],
-  ["one that stays outside", change("modified", { before: OUT, after: OUT }), "-"],
-  ["a deletion", change("deleted", { before: IN, after: IN }), "DELETED app=x @9"],
-  ["a deletion outside", change("deleted", { before: OUT, after: OUT }), "-"],
-  ["another namespace", { ...change("added", { after: IN }), place: place("other") }, "-"],
+  [
+    "a changed object that never matches gives no event",
+    change("modified", { before: OUT, after: OUT }),
+    "-",
+  ],
+  [
+    "a deleted matching object is DELETED",
+    change("deleted", { before: IN, after: IN }),
+    "DELETED app=x @9",
+  ],
+  [
+    "a deleted object that does not match gives no event",
+    change("deleted", { before: OUT, after: OUT }),
+    "-",
+  ],
+  [
+    "an object in another namespace gives no event",
+    { ...change("added", { after: IN }), place: place("other") },
+    "-",
+  ],
 ])("%s", (_, told, expected) => {
   const watched = {
     namespace: "shop",

@@ -43,7 +43,9 @@ function outcome(query: string): string {
       ...(options.timeoutSeconds === undefined ? [] : [`${options.timeoutSeconds} s`]),
     ].join(", ");
   } catch (error) {
-    return error instanceof StatusError ? `${error.code} ${shortened(error.message)}` : "defect";
+    return error instanceof StatusError
+      ? `${error.code} ${shortened(error.message)}`
+      : "internal error";
   }
 }
 

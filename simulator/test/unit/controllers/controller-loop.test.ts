@@ -18,6 +18,8 @@ import { mergePatch, normalEvent } from "../../../src/controllers/runtime/writes
 import { CONFIG_MAPS, EVENTS, isOf, NODES, PODS } from "../../../src/kinds/model/collections.ts";
 import { handleCall } from "../../../src/requests/dispatch.ts";
 
+// Pods are listed by image tag: `+` ready, `.` not ready, `!` stuck, `†` terminating.
+
 const ONE = { apiVersion: "v1", kind: "ConfigMap", name: "one" };
 
 function configMap(name: string): JsonObject {

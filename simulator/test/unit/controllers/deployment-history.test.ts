@@ -10,6 +10,8 @@ import {
 import { withTag, workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { EVENTS, PODS, REPLICA_SETS } from "../../../src/kinds/model/collections.ts";
 
+// Pods are listed by image tag: `+` ready, `.` not ready, `!` stuck, `†` terminating.
+
 const WEB = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
 
 /** Samples the Deployment's pods every second, and returns the samples that differ. */
@@ -96,7 +98,7 @@ test("a rollout resumes after a restart, and downtime does not count towards its
 
 test.each([
   {
-    name: "Recreate stops all old pods before it makes new ones",
+    name: "Recreate stops all old pods before it creates new ones",
     spec: { replicas: 2, strategy: { type: "Recreate" } },
     history: [" 1s 2 ..", " 2s 2 +.", " 3s 2 ++"],
   },

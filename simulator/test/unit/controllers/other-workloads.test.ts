@@ -14,6 +14,8 @@ import {
 } from "../../../../test/support/manifests/workload-manifests.ts";
 import { CRON_JOBS, JOBS, NODES, PODS } from "../../../src/kinds/model/collections.ts";
 
+// Pods are listed by image tag: `+` ready, `.` not ready, `=` succeeded, `x` failed.
+
 const LOG = { apiVersion: "apps/v1", kind: "DaemonSet", name: "log" };
 const ONCE = { apiVersion: "batch/v1", kind: "Job", name: "once" };
 

@@ -5,7 +5,7 @@ import { briefPod, containers } from "../../../../test/support/rollout/one-pod.t
 
 test.each([
   {
-    name: "an ordinary one",
+    name: "an ordinary pod",
     spec: containers("one:1"),
     seen: ["Pending main=ContainerCreating", "Running ready main=running"],
   },
@@ -67,7 +67,7 @@ test.each([
     seen: ["Pending main=ContainerCreating", "Failed main=Error"],
   },
   {
-    name: "no image name",
+    name: "an invalid image name",
     spec: containers("One!"),
     seen: ["Pending main=ContainerCreating", "Pending main=InvalidImageName"],
   },

@@ -9,6 +9,8 @@ import {
 import { withTag, workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { PODS, VOLUME_CLAIMS } from "../../../src/kinds/model/collections.ts";
 
+// Pods are listed by image tag: `+` ready, `.` not ready, `!` stuck, `†` terminating.
+
 const CONTROLLER_REVISIONS = { group: "apps", plural: "controllerrevisions" };
 
 const DB = { apiVersion: "apps/v1", kind: "StatefulSet", name: "db" };
@@ -61,7 +63,7 @@ test("pods start in order and update in reverse order, and a rollback renumbers 
 
 test.each([
   {
-    name: "Parallel makes all pods at once",
+    name: "Parallel creates all pods at once",
     spec: { replicas: 3, podManagementPolicy: "Parallel" },
     act: () => {},
     history: ["1 +..", "1 ++.", "1 +++"],

@@ -5,9 +5,10 @@ import { compareValues } from "../../../src/ownership/values/comparison.ts";
 
 const { schema } = WIDGET;
 
+// In `out`, `+` marks an added path, `~` a modified one and `-` a removed one.
 describe("compareValues", () => {
   test.each<{ what: string; live: JsonObject; next: JsonObject; out: string }>([
-    { what: "equal", live: { list: ["a"] }, next: { list: ["a"] }, out: "" },
+    { what: "equal values", live: { list: ["a"] }, next: { list: ["a"] }, out: "" },
     {
       what: "scalars",
       live: { title: "a", flag: true },
@@ -50,7 +51,7 @@ describe("compareValues", () => {
       out: `+.tags[="c"] -.tags[="a"]`,
     },
     {
-      what: "items",
+      what: "keyed list items",
       live: { items: [{ name: "a", value: "1" }, { name: "b" }] },
       next: { items: [{ name: "c" }, { name: "a", value: "2" }] },
       out: `+.items[name="c"] +.items[name="c"].name ~.items[name="a"].value -.items[name="b"] -.items[name="b"].name`,

@@ -36,10 +36,10 @@ describe("the last client-side apply", () => {
   });
 
   test.each([
-    ["no JSON", "{"],
-    ["no object", "[]"],
-    ["another version", JSON.stringify({ ...config, apiVersion: "test.dev/v2" })],
-    ["something else", JSON.stringify(widget({ zoo: 1 }))],
+    ["not JSON", "{"],
+    ["not an object", "[]"],
+    ["of another API version", JSON.stringify({ ...config, apiVersion: "test.dev/v2" })],
+    ["invalid for the schema", JSON.stringify(widget({ zoo: 1 }))],
   ])("is ignored when it is %s", (_, text) => {
     const write = {
       ...before,

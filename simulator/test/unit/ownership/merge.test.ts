@@ -38,7 +38,7 @@ describe("the order of a merged list", () => {
 describe("mergeValues", () => {
   test.each<{ what: string; live: JsonObject; config: JsonObject; out: JsonObject }>([
     {
-      what: "fields win, others stay",
+      what: "applied fields are set, and other fields are kept",
       live: { title: "a", flag: true },
       config: { title: "b" },
       out: { title: "b", flag: true },

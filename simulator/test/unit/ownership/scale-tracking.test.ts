@@ -3,6 +3,9 @@ import { type JsonObject, objectAt } from "../../../../src/core/model/object/jso
 import { runWrites, type Write } from "../../../../test/support/ownership/ownership-history.ts";
 import { builtInKind, ownersOf, WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
 
+// Owners are written as `manager/operation[/subresource]@time paths`. Write n happens at time n,
+// `@-` is an entry without a time, and paths below `.spec` omit that prefix.
+
 const DEPLOYMENT = builtInKind("apps/v1", "Deployment", { replicas: ["spec", "replicas"] });
 
 describe("a write through scale", () => {

@@ -5,6 +5,9 @@ import { ownersOf, WIDGET, widget } from "../../../../test/support/ownership/tra
 import { StatusError } from "../../../src/base/status-error.ts";
 import { trackApply } from "../../../src/ownership/tracking.ts";
 
+// Owners are written as `manager/operation[/subresource]@time paths`. Write n happens at time n,
+// `@-` is an entry without a time, and paths below `.spec` omit that prefix.
+
 function applied(by: string, spec: Json, options: Partial<Write> = {}): Write {
   return { by, apply: { spec }, ...options };
 }

@@ -9,6 +9,9 @@ import { runWrites, type Write } from "../../../../test/support/ownership/owners
 import { builtInKind, ownersOf, WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
 import { trackUpdate } from "../../../src/ownership/tracking.ts";
 
+// Owners are written as `manager/operation[/subresource]@time paths`. Write n happens at time n,
+// `@-` is an entry without a time, and paths below `.spec` omit that prefix.
+
 const CONFIG_MAP = builtInKind("v1", "ConfigMap");
 const DEPLOYMENT = builtInKind("apps/v1", "Deployment", { hasStatus: true });
 

@@ -78,8 +78,8 @@ interface Case {
 
 test.each<Case>([
   { with: "no budget", budgets: [], fate: "allowed" },
-  { with: "a budget with room", budgets: [{}], fate: "allowed" },
-  { with: "a budget without room", budgets: [{ allowed: 0 }], fate: NEEDED },
+  { with: "a budget that allows a disruption", budgets: [{}], fate: "allowed" },
+  { with: "a budget that allows no disruption", budgets: [{ allowed: 0 }], fate: NEEDED },
   {
     with: "a budget whose status is stale",
     budgets: [{}],

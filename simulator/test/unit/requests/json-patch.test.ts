@@ -61,13 +61,17 @@ const DEEP = `/a${"/a".repeat(140)}`;
 
 test.each([
   ["added keys", { data: {} }, many((key) => operation("add", `/data/k${key}`, { value: "v" }))],
-  ["keys added to many", WIDE, many((key) => operation("add", `/n${key}`, { value: "v" }))],
+  [
+    "keys added to a large object",
+    WIDE,
+    many((key) => operation("add", `/n${key}`, { value: "v" })),
+  ],
   ["removed keys", WIDE, many((key) => operation("remove", `/k${key}`))],
   ["replaced keys", WIDE, many((key) => operation("replace", `/k${key}`, { value: "v" }))],
-  ["items before others", { l: LONG }, many(() => operation("add", "/l/0", { value: 1 }))],
-  ["items taken away", { l: LONG }, many(() => operation("remove", "/l/0"))],
+  ["items inserted at the front", { l: LONG }, many(() => operation("add", "/l/0", { value: 1 }))],
+  ["removed items", { l: LONG }, many(() => operation("remove", "/l/0"))],
   [
-    "keys moved to and fro",
+    "a large object moved back and forth",
     { a: WIDE },
     many((key) =>
       key % 2 === 0

@@ -28,12 +28,12 @@ test.each([
     "b: no, b-: yes, b.c: yes, c: yes, a: no",
   ],
   [
-    "over all",
+    "across namespaces",
     { within: "", namespace: "shop", name: "b" },
     "b: no, b-: yes, b.c: yes, c: yes, a: no",
   ],
   [
-    "without namespaces",
+    "of a cluster-scoped kind",
     { within: "", namespace: "", name: "b" },
     "b: no, b-: yes, b.c: yes, c: yes, a: no",
   ],

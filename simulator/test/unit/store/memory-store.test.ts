@@ -12,6 +12,8 @@ import {
 } from "../../../../test/support/embedded/embedded-store.ts";
 import type { Change } from "../../../src/store/object-store.ts";
 
+// Objects are written as `namespace/name=data@resourceVersion`.
+
 test("an object gets the next version with each put", () => {
   const store = openTestStore();
   expect(store.revision).toBe(1);
@@ -155,9 +157,9 @@ test.each([
     { objectsMax: 2 },
     "507: the embedded cluster does not store more than 2 objects: delete some objects first",
   ],
-  ["bytes of one", { objectBytesMax: 150 }, "500: etcdserver: request is too large"],
+  ["bytes per object", { objectBytesMax: 150 }, "500: etcdserver: request is too large"],
   [
-    "bytes of all",
+    "total bytes",
     { bytesMax: 300 },
     "507: the embedded cluster does not store more than 300 bytes: delete some objects first",
   ],

@@ -61,6 +61,7 @@ function reopen(folder: string): string {
   return messages.length === 0 ? seen : `${seen} (${messages.join(" ").replace(folder, "")})`;
 }
 
+/** The store after each change, as `revision: namespace/name=data@resourceVersion …`. */
 const STATES = ["1: ", "2: a/x=1@2", "3: a/x=1@2 a/y=ü@3", "4: a/y=ü@3"];
 
 /** Sample offsets at which to cut or corrupt a line: both ends, the checksum and the JSON. */
@@ -152,7 +153,7 @@ test("a missing line in the middle is corruption", () => {
 
 test.each([
   ["empty", "", "state-damaged"],
-  ["of something else", "hello\n", "state-damaged"],
+  ["plain text", "hello\n", "state-damaged"],
   [
     "of a later version",
     encodeStateLine({ format: "lockstep-embedded-state", version: 2, more: true }),
@@ -165,7 +166,7 @@ test.each([
   ],
   ["of another program", encodeStateLine({ format: "x", version: 1 }), "state-damaged"],
   [
-    "cut off in its snapshot",
+    "truncated in its snapshot",
     encodeStateLine({ format: "lockstep-embedded-state", version: 1, revision: 5, objects: 1 }),
     "state-damaged",
   ],
@@ -209,7 +210,7 @@ test.each([
   ["a file", "state"],
   ["below a file", "state/embedded"],
   ["a link to itself", "loop"],
-  ["of a name that is too long", "x".repeat(300)],
+  ["named with too many characters", "x".repeat(300)],
 ])("a folder that is %s is rejected", (_, path) => {
   const above = newFolder();
   writeFileSync(join(above, "state"), "");
@@ -258,7 +259,7 @@ test.each([
   ["a pipe", makePipe],
   ["a folder", (path: string) => mkdirSync(path)],
   [
-    "a file that is larger than the system reads at once",
+    "a 3 GiB file",
     (path: string) => {
       writeFileSync(path, "");
       truncateSync(path, 3 * 2 ** 30);
