@@ -1,8 +1,9 @@
 import { readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import type { LookupFunction } from "node:net";
-import { rootCertificates } from "node:tls";
+import { createSecureContext, rootCertificates, type SecureContext } from "node:tls";
 import { Agent, type Dispatcher } from "undici";
+import { memoizeByText } from "../../core/model/base/memoize.ts";
 import { openPool } from "./proxy.ts";
 
 /** The values of `HTTPS_PROXY`, `NO_PROXY` and `NODE_EXTRA_CA_CERTS`, which `main.ts` reads. */
@@ -48,7 +49,11 @@ export async function createDispatcher(settings: ConnectionSettings): Promise<Di
   const trust =
     caFile === undefined
       ? {}
-      : { ca: [...rootCertificates, ...extraCertificates(extraCaFile), await readCa(caFile)] };
+      : {
+          secureContext: secureContextFor(
+            [await readCa(caFile), ...extraCertificates(extraCaFile)].join("\n"),
+          ),
+        };
   const options = { connections: 2, connect: { timeout: connectTimeoutMs, ...trust } };
   return new Agent({
     factory(origin) {
@@ -61,6 +66,15 @@ export async function createDispatcher(settings: ConnectionSettings): Promise<Di
     },
   });
 }
+
+/**
+ * A TLS context that trusts Node's roots and these PEM certificates. It is cached, because parsing
+ * the roots blocks for tens of milliseconds.
+ */
+const secureContextFor = memoizeByText(
+  (pem): SecureContext => createSecureContext({ ca: [...rootCertificates, pem] }),
+  { countMax: 4, lengthMax: 1_000_000 },
+);
 
 function createPinnedDispatcher({ addresses, ca }: PinnedConnection): Dispatcher {
   return new Agent({
