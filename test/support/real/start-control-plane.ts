@@ -95,6 +95,7 @@ async function startControllers(plan: ControlPlanePlan, programs: ChildPrograms)
       `--root-ca-file=${join(plan.folder, "ca.pem")}`,
       "--kube-api-qps=1000",
       "--kube-api-burst=2000",
+      "--pvclaimbinder-sync-period=1s",
       // The fake node sends no heartbeat.
       "--node-monitor-grace-period=8760h",
     ],
