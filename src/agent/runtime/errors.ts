@@ -1,4 +1,4 @@
-import { withMissingRule } from "../../core/config/access/denial.ts";
+import { withMissingRule } from "../../core/model/base/denial.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import type { Observation } from "../../core/model/object/observation.ts";

@@ -1,4 +1,4 @@
-import { isDenial } from "../../config/access/denial.ts";
+import { isDenial } from "../../model/base/denial.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import {

@@ -1,4 +1,4 @@
-import { isDenial } from "../../config/access/denial.ts";
+import { isDenial } from "../../model/base/denial.ts";
 import { type Blocker, requirementOf } from "../../rollout/verdict.ts";
 import type { UnlistedKind } from "../model/snapshot.ts";
 

@@ -2,8 +2,8 @@ import { utf8Size } from "../../model/base/encoding.ts";
 import { parseJson } from "../../model/object/json.ts";
 import { redactEntry } from "../../report/documents/redaction.ts";
 import { type StackStatus, statusDocumentSchema } from "../../report/documents/status-document.ts";
-import { migrateStatus } from "../../report/documents/status-migration.ts";
 import { withoutReady } from "../../report/documents/status-predicates.ts";
+import { migrateStatus } from "./status-migration.ts";
 
 /**
  * The size limit for the status. A ConfigMap holds 1 MiB, so this leaves room for the other keys.

@@ -1,4 +1,3 @@
-import { withMissingRule } from "../../config/access/denial.ts";
 import {
   isReportable,
   type ProposalCandidate,
@@ -7,6 +6,7 @@ import {
 import type { SecretValues } from "../../manifests/inputs/secret-values.ts";
 import type { SkippedInput } from "../../manifests/manifest.ts";
 import { WITHHELD } from "../../model/base/credential-names.ts";
+import { withMissingRule } from "../../model/base/denial.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";

@@ -1,4 +1,4 @@
-import { isDenial } from "../../../config/access/denial.ts";
+import { isDenial } from "../../../model/base/denial.ts";
 import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type ObjectSubject, ownBlocker } from "./subject.ts";
 

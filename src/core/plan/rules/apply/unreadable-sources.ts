@@ -1,4 +1,4 @@
-import { isDenial } from "../../../config/access/denial.ts";
+import { isDenial } from "../../../model/base/denial.ts";
 import { objectKey } from "../../../model/object/object-id.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
 import type { PlanContext } from "../../context/plan-context.ts";

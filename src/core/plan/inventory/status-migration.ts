@@ -1,5 +1,5 @@
-import { isDenial } from "../../config/access/denial.ts";
-import type { BlockerStatus, StackStatus } from "./status-document.ts";
+import { isDenial } from "../../model/base/denial.ts";
+import type { BlockerStatus, StackStatus } from "../../report/documents/status-document.ts";
 
 /**
  * Adds the fields that earlier releases did not store, by recognizing the wording that those
