@@ -29,7 +29,7 @@ describeReal("Bad input", () => {
     return lockstep([...command.split(" "), "--output", "json"], { folder: workspace.folder });
   }
 
-  /** Writes of the agent in the stack's namespace. */
+  /** The agent's writes in the stack's namespace. */
   async function writesSince(mark: number): Promise<readonly string[]> {
     const { namespace, user } = workspace;
     return (await auditSince(mark, { user: user.name, namespace, isWrite: true })).map(briefEntry);

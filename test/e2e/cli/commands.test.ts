@@ -31,7 +31,7 @@ const IN_SYNC = {
   hasDocumentOnStderr: false,
 };
 const ESCAPE = "\u001B";
-/** Select Graphic Rendition: colour, bold, faint. */
+/** Matches the escape code for a colour, bold or faint text. */
 const COLOUR = new RegExp(`${ESCAPE}\\[[0-9;]*m`);
 
 // Each test continues from the state that the previous one left.

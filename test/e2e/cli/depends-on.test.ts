@@ -7,7 +7,7 @@ import { eventually } from "../../support/runner/eventually.ts";
 
 const SLOW = { "test.lockstep.dev/ready-after": "2s" };
 
-/** `shop` depends on `infra`, in one repository. */
+/** Opens a workspace with two stacks in one repository. `shop` depends on `infra`. */
 async function open({ onTestFinished }: TestContext) {
   const workspace = await openWorkspace();
   onTestFinished(async () => workspace.close());
@@ -63,7 +63,7 @@ describeReal("stacks[].dependsOn", () => {
     expect(sync.code, sync.stdout).toBe(0);
   });
 
-  test.concurrent("a commit to both stacks waits for the agent that holds the dependency", async (context) => {
+  test.concurrent("a commit to both stacks waits for the agent that syncs the dependency", async (context) => {
     const { expect } = context;
     const { workspace, run, deployment } = await open(context);
     async function commit(version: string): Promise<string> {
@@ -80,7 +80,7 @@ describeReal("stacks[].dependsOn", () => {
     });
     expect(await run("wait", "infra", "--commit", first)).toMatchObject({ code: 0 });
 
-    // Its stored status is now "in sync", but for the commit before the next one.
+    // Pausing the agent leaves its stored status at "in sync" for the first commit.
     agent.signal("SIGSTOP");
     await commit("1.1.0");
     const sync = spawnLockstep(["sync", "shop"], workspace);
@@ -95,7 +95,7 @@ describeReal("stacks[].dependsOn", () => {
     expect(await sync.ended).toMatchObject({ code: 0 });
   });
 
-  test.concurrent("a downgrade in lockstep runs in reverse instead of blocking both stacks", async (context) => {
+  test.concurrent("a downgrade across an `@lockstep` gate runs in reverse order instead of blocking both stacks", async (context) => {
     const { workspace, run } = await open(context);
     const { expect } = context;
     for (const version of ["2.0.0", "1.0.0"]) {

@@ -58,7 +58,7 @@ describe("`run` with the embedded cluster", () => {
     await eventually("the edit is reported", () => agent.said().includes("report committed"));
     expect(await runInShell(report, workspace.folder)).toContain("`kubectl-set`");
     await runInShell(revert, workspace.folder);
-    await eventually("web goes back", async () =>
+    await eventually("web is rolled back", async () =>
       (await imageOfWeb(workspace)).endsWith("shop-web:1.3.0"),
     );
     expect(agent.said()).toMatch(/drift: Deployment\/shop\/web: kubectl-set changed .*: reverted/);
@@ -69,9 +69,9 @@ describe("`run` with the embedded cluster", () => {
     expect(stderr).not.toMatch(/\n {4}at |internal error/);
   });
 
-  // After SIGKILL, the next start waits for the Lease to expire.
+  // The SIGKILL case is slow, because the next start waits for the Lease to expire.
   test.each(suiteSize({ sample: SIGNALS.slice(0, 1), soak: [...SIGNALS] }))(
-    "other commands join its cluster, and after %s the next start keeps the state and writes nothing",
+    "other commands connect to its cluster, and after %s the next start keeps the state and writes nothing",
     async (signal) => {
       const workspace = await openEmbeddedWorkspace();
       const agent = await startInSync(workspace);
@@ -96,7 +96,7 @@ describe("`cluster`", () => {
   test("runs until Ctrl-C, and prints commands that work", async () => {
     const { folder } = await openEmbeddedWorkspace();
     const cluster = startLockstep(["cluster"], { folder });
-    await eventually("the cluster says how to reach it", () =>
+    await eventually("the cluster prints its usage hint", () =>
       cluster.said().includes("broken-3.0.0"),
     );
     const [exported = "", create = ""] = cluster

@@ -103,7 +103,10 @@ describeReal("init, check and install", () => {
     await writeFile(join(workspace.folder, file), stringify(config));
   }
 
-  /** Does the kubelet's part. Only paths and ports differ from the generated pod. */
+  /**
+   * Prepares the files, environment and arguments that a kubelet would give the generated pod. Only
+   * paths and ports differ.
+   */
   async function preparePod() {
     const folder = join(workspace.folder, "pod");
     await mkdir(folder);
@@ -136,7 +139,10 @@ describeReal("init, check and install", () => {
     };
   }
 
-  /** The autoscaler controller takes 15 seconds to write its first status. */
+  /**
+   * Waits until the agent is in sync at the revision. The timeout is long because the autoscaler
+   * controller takes 15 seconds to write its first status.
+   */
   async function inSyncAt(revision) {
     await eventually(
       "the agent is in sync",
@@ -221,7 +227,8 @@ describeReal("init, check and install", () => {
     expect(await lockstep(["check"], pod)).toMatchObject({ code: 0 });
     agent.signal("SIGTERM");
     expect((await agent.ended).stderr).not.toMatch(/"level":"(?:warn|error)"/);
-    // The agent tries each list in all namespaces first, and searches for members and for other stacks by label.
+    // Some denied lists are expected: the agent tries each list in all namespaces first, and
+    // searches by label for its own objects and for other stacks.
     const denied = (await auditSince(mark, { user: account })).filter(
       ({ code, namespace, verb, uri }) =>
         code === 403 && !(verb === "list" && (namespace === "" || /part-of|applyset/.test(uri))),
@@ -231,7 +238,7 @@ describeReal("init, check and install", () => {
   });
 
   test.each(suiteSize({ sample: [0], soak: [0, 1] }))(
-    "check names exactly the rules that were removed: half %i",
+    "check names exactly the rules that were removed (every second rule, from index %i)",
     async (half) => {
       const roles = installed.filter(({ rules }) => rules !== undefined);
       function split(role, isRemoved) {
@@ -248,7 +255,7 @@ describeReal("init, check and install", () => {
     },
   );
 
-  test("check fails without escalate, unless the account holds what the role grants", async () => {
+  test("check fails without the escalate verb, unless the account already has the rights that a Role in Git grants", async () => {
     const roles = installed.filter(({ rules }) => rules !== undefined);
     async function checkWith(more) {
       await apply(

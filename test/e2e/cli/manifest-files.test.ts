@@ -66,7 +66,7 @@ describeReal("files of a repository", () => {
   }
 
   test.each(suiteSize({ sample: SHRINKING_BUILDS.slice(0, 1), soak: SHRINKING_BUILDS }))(
-    "what a $tool no longer outputs is pruned, though its file stays",
+    "an object that a $tool no longer outputs is pruned, although its file stays",
     async ({ before, after }) => {
       await workspace.commit(before);
       expect([(await run("sync")).code, await live()]).toEqual([0, ["a", "b"]]);
@@ -102,7 +102,7 @@ describeReal("files of a repository", () => {
     expect((await run("validate prod", folder)).stdout).toBe(stdout);
   });
 
-  test("one file is the whole stack, also beside a kustomization", async () => {
+  test("a source path that names a file syncs only that file, even next to a kustomization", async () => {
     await workspace.configure({ source: { path: "prod/a.yaml" } });
     await workspace.commit({
       "prod/a.yaml": A,
@@ -113,7 +113,7 @@ describeReal("files of a repository", () => {
     expect((await run("validate prod/a.yaml", await clone())).stdout).toMatch(/^1 object /);
   });
 
-  test("a build may be larger than a document, and the configuration may be UTF-16", async () => {
+  test("a build's output may exceed the size limit of one document, and the configuration may be UTF-16", async () => {
     const parts = [1, 2, 3, 4, 5, 6].map((part) => ({
       name: `part-${part}`,
       files: ["filler.txt"],
@@ -127,7 +127,7 @@ describeReal("files of a repository", () => {
     expect((await run("validate")).stdout).toMatch(/^6 objects /);
   });
 
-  test("after use-context and a configuration reload, commits still reach the first cluster", async () => {
+  test("after `kubectl config use-context` and a configuration reload, commits still reach the original cluster", async () => {
     await workspace.commit({ "prod/a.yaml": A, "next/a.yaml": A, "next/b.yaml": B });
     const agent = startLockstep(["run"], { folder: workspace.folder });
     await eventually("a is applied", async () => (await live()).includes("a"));

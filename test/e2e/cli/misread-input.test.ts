@@ -31,7 +31,7 @@ describeReal("input that could be misread", () => {
     return (await admin().list(kind, "lockstep.dev/stack")).map(nameOf);
   }
 
-  test("Argo CD's override files reject a commit of any source type, until they are resolved", async () => {
+  test("a commit with Argo CD override files is rejected for every source type, until the files are ignored", async () => {
     const overrides = {
       "plain/.argocd-source.yaml": "directory: {exclude: a.yaml}",
       "overlay/.argocd-source-web.yaml": "kustomize: {images: ['example/web:2.7.0']}",
@@ -78,7 +78,7 @@ describeReal("input that could be misread", () => {
     expect([code, named, await live()]).toEqual([2, new Set(pointers), []]);
   });
 
-  test("warnings about rendered output name the object, and repeats take one line", async () => {
+  test("warnings about rendered output name the object, and repeated warnings share one line", async () => {
     const roles = ["one", "two", "three"].map(
       (name) =>
         `apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: {name: ${name}, namespace: shop, creationTimestamp: null}\nstatus: {}\n`,
@@ -98,7 +98,7 @@ describeReal("input that could be misread", () => {
   });
 
   test.runIf(IS_SOAK)(
-    "reading stops at the object limit, and a bad name gets its cause",
+    "reading stops at the object limit, and the error for an invalid name gives the cause",
     async () => {
       const object = "apiVersion: v1\nkind: A\nmetadata: {name: a}\n---\n";
       await workspace.commit({

@@ -20,7 +20,7 @@ function orphansIn({ stdout }: LockstepResult): readonly string[] {
   );
 }
 
-describeReal("one stack of a config with two, in one repository", () => {
+describeReal("running one of two stacks that share a repository", () => {
   let workspace: Workspace;
   beforeAll(async () => {
     workspace = await openWorkspace();

@@ -50,7 +50,7 @@ describeReal("Previews on Gitea", () => {
     return shop;
   }
 
-  test.concurrent("one comment and one status follow a pull request, its base and a restart", async (context) => {
+  test.concurrent("a pull request keeps one up-to-date comment and status through new commits, base changes and an agent restart", async (context) => {
     const { expect } = context;
     const shop = await open(context);
     const spare = Array.from({ length: 30 }, (_, index) => settings(`spare-${index}`, {}));
@@ -150,7 +150,7 @@ describeReal("Previews on Gitea", () => {
     expect(text).toContain("-   web:1.0.0\n+   web:1.1.0\n");
   });
 
-  test.concurrent("a preview holds no secret and no live value from outside the stack, and values stay text", async (context) => {
+  test.concurrent("a preview shows no secret and no live value from outside the stack, and Markdown in values is not rendered", async (context) => {
     const { expect } = context;
     const shop = await open(context, {
       decryption: { ageKeyFile: "age.key" },

@@ -19,7 +19,7 @@ describeReal("Promotion through Gitea", () => {
     const person = gitea.admin;
     const forge = { forge: "gitea", api: gitea.api, repository, tokenEnv: "TOKEN" };
 
-    /** An agent with its own user, namespaces and work folder. */
+    /** Prepares an agent with its own user, namespaces and work folder. */
     async function openCluster(name: string, branch: string, stack: JsonObject = {}) {
       const workspace = await openWorkspace();
       onTestFinished(async () => workspace.close());
@@ -66,7 +66,7 @@ describeReal("Promotion through Gitea", () => {
             },
             { timeoutMs: 120_000 },
           ),
-        /** Every version that was ever applied left a ReplicaSet. */
+        /** Every image that was ever applied, read from the ReplicaSets. */
         async images() {
           const sets = await admin().list({
             apiVersion: "apps/v1",
@@ -128,7 +128,7 @@ describeReal("Promotion through Gitea", () => {
     const stalled = await bump("main", "1.2.0", NEVER_READY);
     await eventually("staging applies it", async () => (await staging.images()).has("web:1.2.0"));
     await agent.kill();
-    // Saves waiting for the Lease to expire.
+    // Deleting the Lease avoids waiting for it to expire.
     await admin().delete({
       apiVersion: "coordination.k8s.io/v1",
       kind: "Lease",
@@ -166,7 +166,8 @@ describeReal("Promotion through Gitea", () => {
     );
     expect(await person.tipOf(repository, "production")).toBe(hotfix);
 
-    // A running agent would wait a minute before it tries again. The promoter's unit tests cover that with a fake clock.
+    // The agent is restarted because it would wait a minute before it retries. The promoter's unit
+    // tests cover the retry with a fake clock.
     await agent.stop();
     await person.ask("POST", `/repos/${repository}/pulls`, {
       head: "production",
@@ -180,7 +181,7 @@ describeReal("Promotion through Gitea", () => {
     expect(await person.tipOf(repository, "production")).toBe(merged);
   }, 300_000);
 
-  test.concurrent("a promotion pull request holds only commits that were healthy", async (context) => {
+  test.concurrent("a promotion pull request contains only commits that were healthy", async (context) => {
     const { expect } = context;
     const { repository, person, forge, openCluster, bump } = await openRepository(context);
     const base = await person.commitFiles(repository, {

@@ -38,8 +38,8 @@ beforeAll(async () => {
 });
 afterAll(async () => newcomer.close());
 
-// The tests share one agent. This one is first because it needs an empty report branch.
-test("on the embedded cluster, drift causes one report commit, and its end another", async () => {
+// The tests share one agent. This test is first because it needs an empty report branch.
+test("on the embedded cluster, one report commit records a drift, and a second records that it is resolved", async () => {
   const settings = { apiVersion: "v1", kind: "ConfigMap", namespace: "shop", name: "settings" };
   const data = objectAt(await newcomer.cluster.get(settings), "data") ?? {};
   const [key = ""] = Object.keys(data);
@@ -48,7 +48,7 @@ test("on the embedded cluster, drift causes one report commit, and its end anoth
   await newcomer.cluster.patch(settings, { merge: { data: { [key]: "odd" } } }, { as: "painter" });
 
   await eventually(
-    "a report and its end",
+    "both report commits exist",
     async () => (await reportBranchOf(newcomer)).length === 2,
   );
   expect(await reportBranchOf(newcomer)).toEqual([

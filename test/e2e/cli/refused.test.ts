@@ -15,7 +15,7 @@ const COLOURS = settings("colours", { sky: "blue" });
 const NEXT = manifestFiles(settings("colours", { sky: "grey" }));
 const WRONG_TOKEN = "t0ken-that-nobody-knows";
 
-/** A request that Git or the cluster rejects. */
+/** A configuration that causes an error from Git or the cluster. */
 interface Refused {
   readonly what: string;
   readonly change: (workspace: Workspace) => Promise<ConfigChange> | ConfigChange;

@@ -77,7 +77,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     return entriesOf(await admin().get(targetIn(workspace.namespace, manifest)));
   }
 
-  test("they suffice to release a whole stack and delete its state ConfigMap and Lease", async () => {
+  test("the rights suffice to release a whole stack and delete its state ConfigMap and Lease", async () => {
     const mark = await auditMark();
     const released = await run("release", "shop");
     expect(released).toMatchObject({ code: 0 });

@@ -26,18 +26,18 @@ describeReal("A configuration that changes while the agent runs", () => {
     await workspace.configure({ stack: { mode: "observe" } });
     await workspace.commit(manifestFiles(COLOURS));
     const agent = startLockstep(["run"], { folder: workspace.folder });
-    await eventually("it has looked", async () => (await fetch(`${workspace.probes}/readyz`)).ok);
+    await eventually("the agent is ready", async () => (await fetch(`${workspace.probes}/readyz`)).ok);
     expect(await sky()).toBeUndefined();
 
     await workspace.configure({ stack: { mode: "enforce" } });
-    await eventually("it enforces", async () => (await sky()) === "blue");
+    await eventually("the object is applied", async () => (await sky()) === "blue");
 
     await appendFile(join(workspace.folder, "agent.config.yaml"), "\nstakcs: []\n");
-    await eventually("the broken one is refused", () =>
+    await eventually("the invalid configuration is rejected", () =>
       agent.said().includes("the previous one stays active"),
     );
     await workspace.commit(manifestFiles(settings("colours", { sky: "grey" })));
-    await eventually("the old one works", async () => (await sky()) === "grey");
+    await eventually("the next commit is applied", async () => (await sky()) === "grey");
 
     agent.signal("SIGTERM");
     expect((await agent.ended).code).toBe(0);

@@ -1,4 +1,4 @@
-// One file, so that these tests wait for Leases and retries at the same time.
+// These tests share one file so that their waits for Leases and retries overlap.
 
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -26,7 +26,7 @@ import { IS_SOAK, suiteSize } from "../../support/runner/soak.ts";
 const LONG = { timeout: 360_000 };
 const WAIT = { timeoutMs: 150_000 };
 
-/** Divisible among two and among three replicas. */
+/** The number of stacks. It divides evenly among two and among three replicas. */
 const STACKS = suiteSize({ sample: 6, soak: 30 });
 
 type Values = Record<string, string>;
@@ -101,7 +101,8 @@ test(
     );
     killed.signal("SIGSTOP");
     paused.signal("SIGSTOP");
-    // A write whose client dies can be stored without a successful audit entry, so the server gets time to respond.
+    // Gives the server time to respond before the kill. A write whose client dies can be stored
+    // without a successful audit entry.
     await delay(3_000);
     killed.signal("SIGKILL");
     await untilEqual(set.shares, [STACKS]);
@@ -224,7 +225,7 @@ async function openBehindProxy(context: TestContext) {
 }
 
 test.concurrent(
-  "a request that hangs holds only its object, and the stack is not in sync meanwhile",
+  "a request that hangs delays only its object, and the stack is not in sync meanwhile",
   LONG,
   async (context) => {
     const { set, proxy, start } = await openBehindProxy(context);
@@ -237,7 +238,8 @@ test.concurrent(
     await set.edit("x");
     await eventually("a request hangs", () => proxy.injected.length > 0);
     await set.edit("y");
-    // The default wait is shorter than the request timeout, so y cannot have waited for x.
+    // The default timeout of `eventually` is shorter than the request timeout, so y cannot have
+    // waited for x.
     await eventually("y is reverted", async () => (await set.values()).y === "1");
     expect(await syncedRevision(agent)).toBeUndefined();
     const second = await set.commit({ "all.yaml": manifests({ x: "1", y: "2" }) });
@@ -252,20 +254,25 @@ test.concurrent(
   },
 );
 
-test.concurrent("many objects are created although their list hangs", LONG, async (context) => {
-  const { set, proxy, start } = await openBehindProxy(context);
-  const first = await set.commit({ "all.yaml": manifests({ x: "1" }) });
-  const agent = await start();
-  await untilEqual(async () => syncedRevision(agent), first);
+test.concurrent(
+  "many new objects are created although the request to list their kind hangs",
+  LONG,
+  async (context) => {
+    const { set, proxy, start } = await openBehindProxy(context);
+    const first = await set.commit({ "all.yaml": manifests({ x: "1" }) });
+    const agent = await start();
+    await untilEqual(async () => syncedRevision(agent), first);
 
-  proxy.choose = ({ url }) => (url?.endsWith("/configmaps?limit=500") ? "hang" : undefined);
-  const added = Array.from({ length: 25 }, (_, index) => [`new-${index}`, "2"]);
-  const values = { x: "2", ...Object.fromEntries(added) };
-  const second = await set.commit({ "all.yaml": manifests(values) });
-  // The default wait is shorter than the request timeout.
-  await eventually("the commit is applied", async () => (await syncedRevision(agent)) === second);
-  expect([await set.values(), proxy.injected]).toEqual([values, ["hang"]]);
-});
+    proxy.choose = ({ url }) => (url?.endsWith("/configmaps?limit=500") ? "hang" : undefined);
+    const added = Array.from({ length: 25 }, (_, index) => [`new-${index}`, "2"]);
+    const values = { x: "2", ...Object.fromEntries(added) };
+    const second = await set.commit({ "all.yaml": manifests(values) });
+    // The default timeout of `eventually` is shorter than the request timeout, so the agent cannot
+    // have waited for the list.
+    await eventually("the commit is applied", async () => (await syncedRevision(agent)) === second);
+    expect([await set.values(), proxy.injected]).toEqual([values, ["hang"]]);
+  },
+);
 
 test.concurrent(
   "a stack is not in sync while the API server is unreachable, and an edit made then is reverted",
@@ -288,7 +295,7 @@ test.concurrent(
 test
   .runIf(IS_SOAK)
   .concurrent(
-    "a stack converges while every fifth request fails, and is in sync only when it has",
+    "a stack converges while every fifth request fails, and is not reported as in sync before that",
     LONG,
     async (context) => {
       const { set, proxy, start } = await openBehindProxy(context);
@@ -297,7 +304,7 @@ test
       proxy.choose = ({ socket }) => {
         count += 1;
         const fault = count % 5 === 0 ? faults[proxy.injected.length % faults.length] : undefined;
-        // Like a load balancer's idle timeout.
+        // Closes the hanging connection, as a load balancer's idle timeout would.
         if (fault === "hang") setTimeout(() => socket.destroy(), 2_000);
         return fault;
       };
@@ -332,32 +339,36 @@ test
 
 test
   .runIf(IS_SOAK)
-  .concurrent("an empty cluster at the same address is filled again", LONG, async (context) => {
-    const rebuilt = await startControlPlane({ hasControllers: false });
-    const client = new KubeClient(rebuilt.address);
-    context.onTestFinished(async () => {
-      await client.close();
-      await rebuilt.stop();
-    });
-    const { set, proxy, start } = await openBehindProxy(context);
-    const { namespace } = set;
-    await client.create({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
-    const commit = await set.commit({ "all.yaml": manifests({ x: "1" }) });
-    const agent = await start();
-    await untilEqual(async () => syncedRevision(agent), commit);
+  .concurrent(
+    "a new, empty cluster at the same address gets the stack's objects",
+    LONG,
+    async (context) => {
+      const rebuilt = await startControlPlane({ hasControllers: false });
+      const client = new KubeClient(rebuilt.address);
+      context.onTestFinished(async () => {
+        await client.close();
+        await rebuilt.stop();
+      });
+      const { set, proxy, start } = await openBehindProxy(context);
+      const { namespace } = set;
+      await client.create({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
+      const commit = await set.commit({ "all.yaml": manifests({ x: "1" }) });
+      const agent = await start();
+      await untilEqual(async () => syncedRevision(agent), commit);
 
-    proxy.target = rebuilt.address;
-    proxy.cutConnections();
-    const x = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "x" };
-    const created = await eventually("x is created", async () => client.find(x), WAIT);
-    expect(created.data).toEqual({ value: "1" });
-    await untilEqual(async () => syncedRevision(agent), commit);
-    await client.patch(x, { merge: { data: { value: "edited" } } }, { as: "kubectl-edit" });
-    await untilEqual(async () => (await client.get(x)).data, { value: "1" });
-  });
+      proxy.target = rebuilt.address;
+      proxy.cutConnections();
+      const x = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "x" };
+      const created = await eventually("x is created", async () => client.find(x), WAIT);
+      expect(created.data).toEqual({ value: "1" });
+      await untilEqual(async () => syncedRevision(agent), commit);
+      await client.patch(x, { merge: { data: { value: "edited" } } }, { as: "kubectl-edit" });
+      await untilEqual(async () => (await client.get(x)).data, { value: "1" });
+    },
+  );
 
 test.concurrent(
-  "a create that waits to be retried is dropped when its replica wakes without the Lease",
+  "a paused replica that resumes without its Lease does not retry a pending create",
   LONG,
   async (context) => {
     const { set, proxy, start } = await openBehindProxy(context);

@@ -25,7 +25,7 @@ const WEB = reader("web", "live", "own");
 const API = reader("api", "live");
 const KEYS = "lockstep-digest-keys";
 
-/** Random secret values to search the output for, by name. */
+/** Generates random secret values, and finds them in outputs. */
 class Planted {
   readonly #texts = new Map<string, string>();
   /** The complete `data` of each Secret. */
@@ -74,7 +74,7 @@ describeReal("Secrets that restart workloads", () => {
     const agent = startLockstep(["run"], { folder, env: { LOCKSTEP_DEBUG: "1" } });
     await until(workspace, ({ inSync }) => inSync === true);
 
-    // The Secret changes, drifts, is rejected, and is digested with a newer key.
+    // Covers a changed Secret, drift, rejected Secrets and a new digest key.
     for (const what of ["second", "third"]) {
       await change(workspace, planted.secret("live", what));
       await untilRestarted(workspace, what === "second" ? 1 : 2);
@@ -109,7 +109,7 @@ describeReal("Secrets that restart workloads", () => {
     await agent.ended;
     outputs["log"] = agent.said();
 
-    // The same through the commands, while no agent reverts the drift.
+    // Repeats the changes for the commands, while no agent reverts the drift.
     await drift(workspace, {
       password: base64(planted.text("left")),
       other: base64(planted.text("left, too")),
@@ -182,7 +182,7 @@ async function fetchText(url: string): Promise<string> {
   return (await fetch(url)).text();
 }
 
-/** `@` stands for the namespace. */
+/** The commands whose output is searched. `@` stands for the namespace. */
 const ALL_COMMANDS = [
   "plan",
   "drift",
@@ -225,7 +225,7 @@ async function list(apiVersion: string, kind: string, namespace: string): Promis
   return JSON.stringify(await admin().list({ apiVersion, kind, namespace }));
 }
 
-/** What the agent wrote into the cluster and the repository; the Secrets themselves left out. */
+/** What the agent wrote to the cluster and the repository, except for the Secrets themselves. */
 async function readCluster(workspace: Workspace): Promise<Record<string, string>> {
   const { agentNamespace, namespace, repository } = workspace;
   const events = await Promise.all(

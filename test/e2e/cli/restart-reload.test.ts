@@ -11,7 +11,7 @@ import { IS_SOAK } from "../../support/runner/soak.ts";
 
 const NEVER = { "test.lockstep.dev/ready": "never" };
 
-/** A workload whose pods become ready only when the test marks them ready. */
+/** A Deployment that reads the Secret `db`. The annotations are those of its pods. */
 function reader(name: string, annotations: JsonObject = {}): JsonObject {
   return deployment(name, {
     spec: {
@@ -72,14 +72,14 @@ describeReal("a change of the restart settings while restarts are due", () => {
   }
 
   async function untilDue(): Promise<void> {
-    await eventually("it is due", async () => (await status()).includes("RestartDue"));
+    await eventually("a restart is due", async () => (await status()).includes("RestartDue"));
   }
 
   /**
    * Waits for the digest annotation on `web`: `k1-…`, or `none k1-…` if the Secret is not watched.
    */
   async function untilDigest(form: RegExp): Promise<void> {
-    await eventually(`the workload says ${form}`, async () => {
+    await eventually(`the digest annotation matches ${form}`, async () => {
       const live = await admin().find(targetIn(workspace.namespace, deployment("web")));
       const annotations = objectAt(live ?? {}, "metadata", "annotations") ?? {};
       const [seen = ""] = Object.entries(annotations).flatMap(([key, value]) =>
@@ -163,7 +163,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
     await makeReady();
     await untilInSync();
     await change("two");
-    await eventually("one waits for the other", async () =>
+    await eventually("one restart waits for the other", async () =>
       (await status()).includes("at most 1 restarting at a time"),
     );
     expect(new Set([await revisionOf("a"), await revisionOf("b")])).toEqual(new Set(["1", "2"]));

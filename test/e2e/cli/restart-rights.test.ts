@@ -62,11 +62,11 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     return textAt(live, "metadata", "annotations", "deployment.kubernetes.io/revision");
   }
 
-  test("they suffice to restart a Secret's consumer, also in `sync`, and no request is denied", async () => {
+  test("the rights suffice to restart a Secret's consumer, also in `sync`, and no request is denied", async () => {
     expect(await run("sync")).toMatchObject({ code: 0 });
     expect(await revisionOf(WEB)).toBe("1");
-    // A stack's first pass lists every served kind for members, including those that it may not
-    // list.
+    // The audit starts after the first pass, which tries to list every served kind and so has
+    // denied requests.
     const mark = await auditMark();
     await change("two");
     const plan = await run("plan");
@@ -119,7 +119,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     }
     await change("two");
     const after = await refused(mark);
-    // The two lists are retried with backoff, independently of the passes.
+    // The two denied lists of Secrets are retried with backoff, independently of the passes.
     const requests = after.map(({ resource, verb }) => `${verb} ${resource}`);
     expect(requests.filter((each) => each !== "list secrets")).toEqual([]);
     expect(after.length).toBeLessThan(12);

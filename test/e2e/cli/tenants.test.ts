@@ -27,7 +27,7 @@ const SKY = settings("sky", { colour: "blue" });
 const DB = secret("db", { password: "one" });
 const WEB = reader("web", "db");
 
-/** Without a namespace, the rules apply in the whole cluster. */
+/** Grants the rules to the user in the namespace, or in the whole cluster if there is none. */
 async function grant(
   user: string,
   namespace: string | undefined,
@@ -50,7 +50,7 @@ async function grant(
   );
 }
 
-/** The agent has rights in its own namespace, and no others yet. */
+/** Opens a workspace whose agent has rights only in its own namespace. */
 async function open() {
   const workspace = await openWorkspace();
   onTestFinished(async () => workspace.close());
@@ -100,7 +100,7 @@ describeReal("limited rights", () => {
     }
   });
 
-  test("a missing right names its rule, and Secrets need rights only where Git has them", async () => {
+  test("the error for a missing right names the RBAC rule, and rights on Secrets are needed only in namespaces where Git has some", async () => {
     const { workspace, agent } = await open();
     const { namespace } = workspace;
     const other = await freshNamespace();
@@ -218,7 +218,7 @@ describeReal("limited rights", () => {
     ).toBeUndefined();
   });
 
-  test("allow limits a stack whose agent is an administrator", async () => {
+  test("`allow` restricts a stack even if its agent is an administrator", async () => {
     const { workspace } = await open();
     await workspace.configure({
       stack: { allow: { namespaces: [workspace.namespace], kinds: ["ConfigMap"] } },

@@ -54,7 +54,10 @@ function firstStack(json: string): StackStatus {
   return JSON.parse(json).stacks[0];
 }
 
-/** Restarts when its ConfigMap changes, so it carries all kinds of Lockstep's annotations. */
+/**
+ * A Deployment that restarts when its ConfigMap changes, and so gets every kind of Lockstep
+ * annotation.
+ */
 function web(image: string): JsonObject {
   const container = { name: "web", image, envFrom: [{ configMapRef: { name: "settings" } }] };
   const metadata = { annotations: { "lockstep.dev/restart": "on" } };
@@ -62,7 +65,7 @@ function web(image: string): JsonObject {
 }
 
 describeReal("status is either current or marked as stale", () => {
-  test("an agent that starts without Git says that it is not enforcing, and shows a suspension", async () => {
+  test("an agent that starts while Git is down reports that it is not enforcing, and shows a suspension", async () => {
     const workspace = await openFixture();
     const git = await startGitServer({ root: workspace.folder });
     onTestFinished(async () => git.close());
@@ -144,13 +147,13 @@ describeReal("status is either current or marked as stale", () => {
         const live = await admin().get(targetIn(workspace.namespace, WEB));
         return /web:[\d.]+/.exec(JSON.stringify(objectAt(live, "spec")))?.[0];
       }
-      // The second round would show a fight.
+      // Runs twice, because a wrongly detected fight would appear only in the second round.
       for (let round = 0; round < 2; round += 1) {
         await workspace.run("suspend shop");
         await workspace.until("it is suspended", ({ suspended }) => suspended !== undefined);
         await kubectl(["-n", workspace.namespace, "rollout", "undo", "deployment/web"]);
         const fixed = await workspace.until(
-          "the fix runs",
+          "the rolled-back version runs",
           ({ objects }) => objects.at(-1)?.version.running.join() === "1.0.0",
         );
         expect(fixed.drift).toMatchObject([{ ...change, action: "open" }]);

@@ -28,7 +28,10 @@ import { suiteSize } from "../../support/runner/soak.ts";
 
 const PAGE_BUILD = "tsc -p tsconfig.page.json --noCheck";
 
-/** Each release, and how it is built. A shallow clone lacks them: run `git fetch --unshallow`. */
+/**
+ * The build command of each release, by commit. A shallow clone lacks these commits: run `git fetch
+ * --unshallow`.
+ */
 const BUILDS = new Map([
   ["e4b1e2e", `tsc -p tsconfig.build.json --noCheck && ${PAGE_BUILD}`],
   ["3eaf4ae", `rolldown -c && ${PAGE_BUILD}`],
@@ -138,7 +141,10 @@ async function editLevel({ namespace }: Workspace, level: string): Promise<void>
   await admin().patch(targetIn(namespace, SETTINGS), { merge: { data: { level } } }, { as: level });
 }
 
-/** Leaves a restarted workload, finished Jobs, a drift report and a suspension behind. */
+/**
+ * Runs an old release to produce a restarted workload, finished Jobs, a drift report and a
+ * suspension.
+ */
 async function useRelease(main: string, workspace: Workspace): Promise<void> {
   await workspace.configure({ stack: { secrets: { window: "0s" } } });
   await workspace.commit(FILES);
@@ -195,7 +201,8 @@ describeReal("an upgrade from a release", () => {
       await run(MAIN, workspace, "sync");
       expect(await writes()).toEqual(written);
 
-      // Secret digests and the inventory still work, and the exported Deployment rolls without a fight.
+      // Secret digests and the inventory still work, and the Deployment with an exported revision
+      // annotation rolls out without a fight.
       await workspace.commit({
         ...manifestFiles(secret("db", { a: "three" }), exported("web:1.1.0")),
         "configmap-settings.yaml": null,

@@ -95,7 +95,7 @@ describeReal("starting without a configuration file", () => {
     expect(await auditSince(mark, { user: workspace.user.name, isWrite: true })).toEqual([]);
   });
 
-  test("a URL syncs its default branch into the context's namespace, and pushes nothing", async () => {
+  test("`sync URL` applies the default branch to the context's namespace, and pushes nothing", async () => {
     const plan = await run("plan URL --token-env GOOD");
     expect(plan.code).toBe(1);
     expect(plan.stderr).toContain(`context test (${realCluster().url})`);
@@ -111,7 +111,7 @@ describeReal("starting without a configuration file", () => {
     expect(await readdir(folder)).toEqual([]);
   });
 
-  test("init continues that stack, and never replaces a file", async () => {
+  test("`init` writes a configuration for the stack that `sync URL` created, and never replaces a file", async () => {
     expect(await run("init URL --token-env GOOD")).toMatchObject({ code: 0 });
     const written = await readFile(join(folder, "agent.config.yaml"), "utf8");
     expect(await run("plan repository")).toMatchObject({ code: 0 });
@@ -126,13 +126,13 @@ describeReal("starting without a configuration file", () => {
   test.each([
     ["blame deploy/web -n NS -o json", 0, "Deployment.apps/NS/web"],
     ["status --context prod", 3, "prod"],
-  ])("`%s` is read as kubectl would", async (commandLine, exitCode, message) => {
+  ])("`%s` interprets its arguments as kubectl would", async (commandLine, exitCode, message) => {
     const { code, stdout, stderr } = await run(commandLine.replace("NS", workspace.namespace));
     expect(stdout + stderr).toContain(message.replace("NS", workspace.namespace));
     expect(code).toBe(exitCode);
   });
 
-  test("a folder syncs as it is: an edit is a change and not drift, and a removed file deletes nothing", async () => {
+  test("a local folder syncs without Git: an edit is a change and not drift, and a removed file deletes nothing", async () => {
     await mkdir(join(folder, "deploy"));
     async function write(name: string, colour: string) {
       await writeFile(

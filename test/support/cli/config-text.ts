@@ -1,13 +1,13 @@
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 
-/** The smallest configuration. It ends with its stack, so lines can be appended to that. */
+/** The smallest configuration. Its stack comes last, so appended lines extend the stack. */
 export const MINIMAL_CONFIG = `cluster: { name: demo, connect: kubeconfig }
 stacks:
   - name: shop
     source: { url: https://git.example/team/stack }
 `;
 
-/** Parses as the file `agent.config.yaml`. */
+/** Parses the text as the file `agent.config.yaml`. */
 export function readConfig(text: string): ReturnType<typeof parseConfig> {
   return parseConfig(text, "agent.config.yaml");
 }
@@ -30,7 +30,7 @@ function place(where: string): string {
   return where.slice("agent.config.yaml:".length);
 }
 
-/** A stack with more lines, which begin at line 5 and column 5. */
+/** The minimal configuration with more lines in its stack. They begin at line 5, column 5. */
 export function stackWith(lines: string): string {
   return `${MINIMAL_CONFIG}${lines
     .split("\n")

@@ -21,7 +21,7 @@ export interface EmbeddedWorkspace {
 
 const EXAMPLE = join(import.meta.dirname, "../../../manifests-example");
 
-/** Removed when the test ends. */
+/** Creates a workspace that is removed when the test ends. */
 export async function openEmbeddedWorkspace(
   embedded: JsonObject = { podStart: "40ms" },
 ): Promise<EmbeddedWorkspace> {

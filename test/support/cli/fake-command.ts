@@ -11,7 +11,10 @@ import type { LockstepResult } from "./run-lockstep.ts";
 
 const PLAIN = choosePalette({ isTerminal: false, noColor: "", term: "" });
 
-/** The configuration that `openFakeStack` uses. It ends with the stack, so lines can be appended. */
+/**
+ * The configuration that `openFakeStack` uses. Its stack comes last, so appended lines extend the
+ * stack.
+ */
 const CONFIG = `cluster: { name: demo, connect: kubeconfig }
 agent: { namespace: agents }
 stacks:

@@ -8,22 +8,21 @@ import type { TestStack, WhenDone } from "../stack/test-stack.ts";
 
 const PROGRAM = join(import.meta.dirname, "../../../dist/main.js");
 
-/** `lockstep run` as a process of its own, on the objects and the repository of a test stack. */
+/** `lockstep run` in a separate process, on the objects and the repository of a test stack. */
 export interface KillableAgent {
   readonly pid: number;
-  /** SIGKILL, so it cannot release its Lease. */
+  /** Sends SIGKILL, so the agent cannot release its Lease. */
   kill(): Promise<void>;
-  /** SIGSTOP. */
+  /** Sends SIGSTOP. */
   pause(): void;
-  /** SIGCONT. */
+  /** Sends SIGCONT. */
   wake(): void;
-  /** Changes the stack's lines of the configuration file while it runs. */
+  /** Replaces the stack's extra lines in the configuration file while the agent runs. */
   configure(lines: readonly string[]): Promise<void>;
   /** Its stdout and stderr so far. */
   said(): string;
 }
 
-/** How the program is started. */
 interface StartOptions {
   /** Unindented lines of the stack's configuration, such as `mode: observe`. */
   readonly lines?: readonly string[];
@@ -40,7 +39,8 @@ export async function startAgent(
   await access(PROGRAM).catch(() => {
     throw new Error("there is no dist/main.js: run npm run build first");
   });
-  // Rendering the tip installs its roles. The process keeps them for later commits.
+  // Rendering the newest commit installs the RBAC roles that it needs. Later commits get no new
+  // roles.
   await stack.stack.source.fetch();
   await stack.stack.source.activate();
   const folder = await mkdtemp(join(tmpdir(), "lockstep-agent-"));

@@ -6,7 +6,7 @@ export interface Needle {
   readonly text: string;
 }
 
-/** A prefix of this length counts as a leak. It is too long to occur by chance. */
+/** A secret's prefix of this length counts as a leak. It is too long to occur by chance. */
 const PREFIX = 10;
 const DIGEST_PREFIX = 12;
 
@@ -38,7 +38,7 @@ export function needlesOf(name: string, text: string): readonly Needle[] {
   return forms.map(([what, form]) => ({ what: `${name}: ${what}`, text: form }));
 }
 
-/** The plain digests of a whole text, such as the JSON of all data. */
+/** The unkeyed digests of a whole text, such as the JSON of a Secret's `data`. */
 export function digestNeedles(name: string, text: string): readonly Needle[] {
   return digestsOf(text).map(([what, digest]) => ({ what: `${name}: ${what}`, text: digest }));
 }
@@ -64,6 +64,6 @@ export function findLeaks(
     const lower = text.toLowerCase();
     return needles
       .filter((needle) => lower.includes(needle.text.toLowerCase()))
-      .map(({ what }) => `${where} tells ${what}`);
+      .map(({ what }) => `${where} contains ${what}`);
   });
 }

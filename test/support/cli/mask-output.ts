@@ -4,7 +4,10 @@ const RANDOM = "[bcdfghjklmnpqrstvwxz2456789]";
 /** kubectl's own log lines, which contain its process id. */
 const LOG_LINES = /^[EIW]\d{4} \d\d:.*\n/gm;
 
-/** Applied in order, so later masks do not see what earlier ones replaced. */
+/**
+ * Patterns and their replacements. They apply in order, so later masks do not see what earlier ones
+ * replaced.
+ */
 const MASKS: readonly (readonly [RegExp, string])[] = [
   [/\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z| [+-]\d{4})/g, "TIME"],
   [/[A-Z][a-z]{2}, \d\d [A-Z][a-z]{2} \d{4} \d\d:\d\d:\d\d [+-]\d{4}/g, "TIME"],
@@ -24,7 +27,7 @@ const MASKS: readonly (readonly [RegExp, string])[] = [
     /(?<=^|[\s(])(?:\d{1,2}s|\d{1,2}m(?:\d{1,2}s)?|\d{1,2}h(?:\d{1,2}m)?)(?: \(x\d+ over [\dsmh]+\))?(?=$|[\s)])/gm,
     "AGE",
   ],
-  // Columns are as wide as their widest cell.
+  // Column padding, which depends on the widest cell.
   [/(?<=\S) {2,}/g, "  "],
   [/[ \t]+$/gm, ""],
 ];

@@ -9,7 +9,7 @@ import { type RunningLockstep, spawnLockstep } from "./run-lockstep.ts";
 import { openWorkspace, type Workspace } from "./workspace.ts";
 
 export interface Replica extends RunningLockstep {
-  /** Its name in the audit log. */
+  /** The replica's user name in the audit log. */
   readonly user: string;
   readonly probes: string;
   status(): Promise<readonly StackStatus[]>;

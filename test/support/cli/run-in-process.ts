@@ -14,8 +14,8 @@ import { PLAIN } from "../../../src/cli/terminal/palette.ts";
 import type { LockstepResult } from "./run-lockstep.ts";
 
 /**
- * Runs a command that needs only local files, without the cost of starting a process. It changes the
- * working directory meanwhile, so concurrent tests cannot use it.
+ * Runs a command that needs only local files, without the cost of starting a process. It changes
+ * the working directory while it runs, so concurrent tests cannot use it.
  */
 export async function runInProcess(
   args: readonly string[],

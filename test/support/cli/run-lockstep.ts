@@ -16,9 +16,9 @@ export interface LockstepOptions {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** How the built program ended. */
+/** The exit code and output of the built program. */
 export interface LockstepResult {
-  /** `undefined` when a signal ended it. */
+  /** `undefined` if a signal killed the process. */
   readonly code: number | undefined;
   readonly stdout: string;
   readonly stderr: string;
@@ -35,7 +35,7 @@ export interface RunningLockstep {
 
 /** Starts `node dist/main.js`; killed when the test ends. */
 export function startLockstep(args: readonly string[], options: LockstepOptions): RunningLockstep {
-  // No time limit of its own: the test's limit ends it.
+  // The process needs no timeout, because it is killed when the test times out.
   const running = spawnLockstep(args, { timeoutMs: 0, ...options });
   onTestFinished(() => {
     running.signal("SIGKILL");
@@ -51,7 +51,7 @@ export async function lockstep(
   return spawnLockstep(args, options).ended;
 }
 
-/** The caller must end it. */
+/** Starts `node dist/main.js`. The caller must stop the process. */
 export function spawnLockstep(
   args: readonly string[],
   { folder, env = {}, main = MAIN, timeoutMs = TIMEOUT_MS }: LockstepOptions,

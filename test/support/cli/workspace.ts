@@ -13,7 +13,7 @@ export interface ConfigChange {
   readonly agent?: JsonObject;
   readonly source?: JsonObject;
   readonly stack?: JsonObject;
-  /** Other stacks of the config. */
+  /** Additional stacks. */
   readonly more?: readonly JsonObject[];
 }
 
@@ -36,7 +36,7 @@ export interface Workspace {
   close(): Promise<void>;
 }
 
-/** Configures the stack `shop`, without a commit. The caller must close it. */
+/** Creates a workspace for the stack `shop`, with an empty repository. The caller must close it. */
 export async function openWorkspace(): Promise<Workspace> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-cli-"));
   const repository = await makeRepository(join(folder, "repository.git"));
