@@ -39,6 +39,7 @@ const CORE_LIBRARIES = ["yaml", "semver", "dequal", "zod", "ignore", "fast-json-
 
 /** The remaining module-level memos. Put a new memo in the object that uses it instead. */
 const MODULE_MEMOS = [
+  // All stacks share it, because each TLS context holds a copy of the root certificates.
   "adapters/http/connections.ts: secureContextFor",
   "core/report/documents/status-predicates.ts: withoutReady",
   "core/report/messages/objects.ts: findKinds",
