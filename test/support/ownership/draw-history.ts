@@ -1,9 +1,9 @@
 import type { Json, JsonObject } from "../../../src/core/model/object/json.ts";
 import { deployment, service, settings } from "../manifests/kube-manifests.ts";
 
-/** One write that a foreign manager tries. */
+/** One random write by a foreign manager. */
 export type DrawnWrite =
-  /** `null` removes a field. */
+  /** A merge patch or a PUT. `null` removes a field. */
   | { readonly kind: "merge" | "put"; readonly by: string; readonly patch: JsonObject }
   /** Replaces this manager's whole apply configuration. */
   | { readonly kind: "apply"; readonly by: string; readonly fields: JsonObject }
@@ -22,7 +22,9 @@ export interface DrawnHistory {
 const PEOPLE = ["kubectl-edit", "kubectl-patch", "kubectl-client-side-apply", "k9s", "lockstep"];
 const APPLIERS = ["kubectl", "helm-controller", "argocd-controller", "k9s"];
 
-/** Equal seeds give equal histories. One in ten has so many managers that the server merges their entries. */
+/**
+ * Generates a seed's history. One in ten has so many managers that the server merges their entries.
+ */
 export function drawHistory(seed: number): DrawnHistory {
   const chance = openChance(seed);
   const { manifest, fields } = chance.pick(KINDS)(`h-${seed}`);
@@ -42,17 +44,17 @@ interface Chance {
 
 interface DrawContext {
   readonly chance: Chance;
-  /** What may be written, with the values to choose from. */
+  /** The fields that writes can change. */
   readonly fields: readonly DrawnField[];
   readonly isDeployment: boolean;
 }
 
 interface DrawnField {
-  /** A merge patch, or part of an apply configuration. */
+  /** Builds the merge patch or partial apply configuration that sets the field. */
   readonly set: (value: string) => JsonObject;
   readonly pointer: string;
   readonly values: readonly string[];
-  /** The merge patch that removes the field. Without it, the field is never removed. */
+  /** The merge patch that removes the field. Undefined if the field is never removed. */
   readonly removal?: JsonObject;
 }
 
@@ -109,7 +111,7 @@ function inPod(pod: (value: string) => JsonObject): (value: string) => JsonObjec
   return (value) => ({ spec: { template: { spec: pod(value) } } });
 }
 
-/** A merge patch replaces the whole list, so it must hold the complete container. */
+/** Builds a complete container, because a merge patch replaces the whole list. */
 function container(more: JsonObject): JsonObject {
   return { name: "web", image: "web:1.0.0", ...more };
 }

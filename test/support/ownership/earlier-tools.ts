@@ -4,10 +4,10 @@ import { admin } from "../cluster/real-cluster.ts";
 import { kubectl } from "../kubectl/kubectl.ts";
 import { marked } from "../manifests/kube-manifests.ts";
 
-/** A tool that installed a namespace before Lockstep, with its way of writing and its marks. */
+/** A tool that managed the objects before Lockstep. */
 export interface EarlierTool {
   readonly name: string;
-  /** The field manager under which it is recorded. */
+  /** The tool's field manager. */
   readonly manager: string;
   /** Lockstep's name for the tool. Empty for a tool that does not reconcile by itself. */
   readonly agent: string;
@@ -34,9 +34,8 @@ const HELM_ANNOTATIONS = {
 const TRACKING = "argocd.argoproj.io/tracking-id";
 
 /**
- * kubectl is the real program. Flux and Argo CD are imitated by their field managers, requests and
- * marks.
- *
+ * The tools to take over from. kubectl really runs. Flux and Argo CD are imitated by their field
+ * managers, requests, labels and annotations.
  * @see
  * https://fluxcd.io/flux/components/kustomize/kustomizations/#controlling-the-apply-behavior-of-resources
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/resource_tracking/

@@ -94,7 +94,7 @@ function fault(
   return `${kind} ${path} by ${manager} ${operation} (${attribution}); ${truth}`;
 }
 
-/** The keys by which the server merges lists of these names. */
+/** The merge keys of each list, by the list's field name. */
 const KEYS: ReadonlyMap<string, readonly string[]> = new Map([
   ["containers", ["name"]],
   ["env", ["name"]],

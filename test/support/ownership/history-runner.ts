@@ -3,7 +3,7 @@ import { type KubeClient, KubeRefusal, type Target } from "../cluster/kube-clien
 import { type DrawnHistory, type DrawnWrite, mergeAll } from "./draw-history.ts";
 import { type FieldRecord, noteWrite, openRecord } from "./field-record.ts";
 
-/** A write is skipped if it conflicts or is invalid. */
+/** The HTTP statuses of a conflicting or invalid write, which is skipped. */
 const RACE_CODES = [409, 422, 400];
 
 /** Sends a history's writes to an existing object, and records which manager wrote each field. */
@@ -109,7 +109,9 @@ function partBelow(
   return below === undefined ? undefined : { [step]: below };
 }
 
-/** Compares as a pointer does, in which numbers are strings. */
+/**
+ * Whether a string or number equals a key value in a pointer, where numbers are written as strings.
+ */
 function isText(value: unknown, text: string): boolean {
   return value === text || (typeof value === "number" && `${value}` === text);
 }

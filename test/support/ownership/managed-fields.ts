@@ -7,7 +7,10 @@ import {
   textAt,
 } from "../../../src/core/model/object/json.ts";
 
-/** The entries of an object in the server's order: `lockstep Apply`, `kube-controller-manager Update status`. */
+/**
+ * The names of an object's `managedFields` entries, in order, such as `lockstep Apply` or
+ * `kube-controller-manager Update status`.
+ */
 export function entriesOf(object: JsonObject): readonly string[] {
   return listAt(object, "metadata", "managedFields").map(nameOf);
 }

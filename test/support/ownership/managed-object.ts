@@ -4,7 +4,10 @@ import {
 } from "../../../src/core/drift/ownership/fields/manager-entry.ts";
 import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 
-/** One raw entry of `managedFields` as kube-apiserver 1.34 writes it. */
+/**
+ * Builds a raw `managedFields` entry as kube-apiserver 1.34 writes it, for `manager` or
+ * `manager/Operation`.
+ */
 export function rawEntry(who: string, fieldsV1: JsonObject, more: JsonObject = {}): JsonObject {
   const [manager = "", operation = "Update"] = who.split("/");
   return {
@@ -24,7 +27,7 @@ export function managed(body: JsonObject, entries: readonly JsonObject[]): JsonO
   return { ...body, metadata: { ...metadata, resourceVersion: "7", managedFields: entries } };
 }
 
-/** The entry of a manager, `name/Operation`. */
+/** Finds the parsed `managedFields` entry for `manager/Operation`. */
 export function entryOf(live: JsonObject, who: string): ManagerEntry {
   const found = readManagerEntries(live).entries.find(
     (entry) => `${entry.manager}/${entry.operation}` === who,

@@ -7,7 +7,7 @@ import { type JsonObject, listAt, objectAt } from "../../../src/core/model/objec
 export interface Write {
   /** Field manager. */
   readonly by: string;
-  /** A configuration that is applied, `spec` or a whole object. */
+  /** The configuration to apply: only `spec`, or a whole object. */
   readonly apply?: JsonObject;
   readonly force?: boolean;
   /** Fields of the object that an update replaces; on the first write, a create. */
@@ -15,7 +15,10 @@ export interface Write {
   readonly subresource?: string;
 }
 
-/** The resulting object, and the error of the last write if it was rejected. */
+/**
+ * Runs the writes through the simulator's field tracking. Returns the resulting object, and the
+ * error of the last write if it was rejected.
+ */
 export function runWrites(
   resource: TrackedResource,
   writes: readonly Write[],

@@ -31,8 +31,9 @@ import {
 } from "../../../src/core/model/object/json.ts";
 
 /**
- * A small model of how the API server tracks ownership, for objects in which a list whose items have a `name` is keyed by
- * it and any other list is atomic. Bodies hold no empty maps or lists; an object carries its ownership as the server does.
+ * Models a forced server-side apply, including the update of `managedFields`. In this model, a list
+ * whose items have a `name` is keyed by that name, other lists are atomic, and bodies have no empty
+ * maps or lists.
  */
 export function applyAs(manager: string, live: JsonObject, config: JsonObject): JsonObject {
   const before = setsOf(live);
@@ -64,7 +65,7 @@ export function updateAs(manager: string, live: JsonObject, body: JsonObject): J
   return withSets(after, sets.set(who, own));
 }
 
-/** The object without its ownership. */
+/** The object without `managedFields` and `resourceVersion`. */
 export function bodyOf(live: JsonObject): JsonObject {
   const { metadata: _, ...body } = live;
   const { managedFields: __, resourceVersion: ___, ...kept } = objectAt(live, "metadata") ?? {};
@@ -101,7 +102,7 @@ function isNamedList(value: Json | undefined): value is readonly JsonObject[] {
   );
 }
 
-/** Members of an applied configuration: values, atomic lists, items. */
+/** The fields that an apply of this configuration owns: scalars, atomic lists and list items. */
 function appliedSet(config: Json): FieldSet {
   const nodes = new Map<string, FieldNode>();
   for (const [element, child] of childrenOf(config)) {
@@ -165,7 +166,10 @@ interface ChangedPaths {
   readonly removed: FieldPath[];
 }
 
-/** Maps and keyed lists are compared by existence, and other values by content. */
+/**
+ * Collects the changed paths. Maps and keyed lists are compared by existence, and other values by
+ * content.
+ */
 function comparePlaces(
   {
     before,
@@ -174,7 +178,7 @@ function comparePlaces(
   }: { readonly before: Json; readonly after: Json; readonly path: FieldPath },
   paths: ChangedPaths,
 ): void {
-  // Most of an object stays as it is.
+  // Fast path: unchanged parts keep their identity.
   if (before === after) return;
   const gone = new Map(childrenOf(before).map((each) => [elementText(each[0]), each]));
   for (const [element, child] of childrenOf(after)) {
@@ -199,8 +203,8 @@ function pathsBelow(value: Json, path: FieldPath): readonly FieldPath[] {
 }
 
 /**
- * Whether the set keeps this path alive. A map stays if any of its fields is owned, and a list item
- * only if it is owned itself.
+ * Whether the set's ownership prevents the removal of this path. A map stays if any of its fields
+ * is owned, and a list item only if it is owned itself.
  */
 function isHeld(set: FieldSet, path: FieldPath): boolean {
   const isItem = path.at(-1)?.kind === "key";

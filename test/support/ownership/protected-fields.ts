@@ -16,7 +16,7 @@ import { elasticObject } from "../rollout/elastic-objects.ts";
 import { rollOut } from "../rollout/elastic-operator.ts";
 import { eventually } from "../runner/eventually.ts";
 
-/** The foreign manager. It writes the protected field, and a label that is not protected. */
+/** The foreign field manager that these tests write as. */
 export const X = "x-tool";
 
 /** A field that the agent never reverts. */
@@ -29,13 +29,13 @@ export interface ProtectedField {
   readonly isNeverReady?: boolean;
   /** Sets the protected field on the live object. */
   readonly protect?: (target: Target) => Promise<void>;
-  /** The object as X created it, before the stack took it over. */
+  /** The object as `FOREIGN_MANAGER` created it, before the stack took it over. */
   readonly existing?: (name: string, namespace: string) => Promise<JsonObject>;
   /** The protected value. */
   readonly valueOf: (live: JsonObject) => Json | undefined;
-  /** Paths that X alone owns: only the never-touched list keeps them. */
+  /** Paths that only `FOREIGN_MANAGER` owns. They would be reverted if they were not protected. */
   readonly ownedByX?: readonly string[];
-  /** Entries that must stay as they are. */
+  /** The `managedFields` entries that must not change. */
   readonly entries?: readonly string[];
 }
 
@@ -48,7 +48,8 @@ export async function scaleAsX(target: Target, replicas: number): Promise<void> 
 }
 
 /**
- * Fields on the never-touched list, and fields written by the server, webhooks and subresources.
+ * Fields on the built-in list of protected paths, and fields written by the server, webhooks and
+ * subresources.
  */
 export const PROTECTED_FIELDS: readonly ProtectedField[] = [
   {

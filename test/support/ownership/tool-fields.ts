@@ -9,9 +9,8 @@ const KEDA = "scaledobject.keda.sh/name";
 const REFRESH = "argocd.argoproj.io/refresh";
 
 /**
- * Fields that cert-manager's injector, KEDA and Argo CD add to objects in Git. X writes them,
- * because they are protected by path and not by manager.
- *
+ * Fields that cert-manager's injector, KEDA and Argo CD add to objects in Git. `FOREIGN_MANAGER`
+ * writes them, because they are protected by path and not by manager.
  * @see https://cert-manager.io/docs/concepts/ca-injector/
  */
 export const TOOL_FIELDS: readonly ProtectedField[] = [
@@ -83,7 +82,7 @@ async function label(target: Target, key: string): Promise<void> {
   await patchAsX(target, { metadata: { labels: { [key]: target.name } } });
 }
 
-/** The CRD has one version, so its conversion webhook is never called. */
+/** A CRD with a conversion webhook. It has one version, so the webhook is never called. */
 function converted(name: string): JsonObject {
   const group = `${name}.test.lockstep.dev`;
   const schema = { openAPIV3Schema: { type: "object" } };

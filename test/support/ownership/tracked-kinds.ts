@@ -73,7 +73,7 @@ const SPEC: JsonObject = {
   },
 };
 
-/** A custom kind with one field of each sort below `spec`. */
+/** A custom kind whose `spec` has one field of each schema type. */
 export const WIDGET: TrackedResource = {
   group: "test.dev",
   version: "v1",
@@ -100,14 +100,17 @@ export function widget(spec: Json, metadata: JsonObject = {}): JsonObject {
   };
 }
 
-/** The members of a set on one line, without the leading `.spec`. */
+/** Formats a field set's paths on one line, without the leading `.spec`. */
 export function setText(set: FieldSet): string {
   return pathsOf(set)
     .map((path) => fieldPathText(path).replace(/^\.spec(?=.)/, ""))
     .join(" ");
 }
 
-/** `manager/Operation/subresource@seconds members` for each entry in its order; `@-` without a time. */
+/**
+ * Formats each `managedFields` entry as `manager/Operation/subresource@seconds paths`. An entry
+ * without a time has `@-`.
+ */
 export function ownersOf(object: JsonObject): readonly string[] {
   const apiVersion = textAt(object, "apiVersion");
   return listAt(object, "metadata", "managedFields").map((entry) => {

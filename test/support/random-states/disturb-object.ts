@@ -17,7 +17,7 @@ export async function makeUnmanaged(body: JsonObject, isClientSide: boolean): Pr
     : admin().apply(more, { as: "kustomize-controller" }));
 }
 
-/** Applies the member's foreign change to the live object, if it exists. */
+/** Makes the object's foreign change, if the live object exists. */
 export async function disturbObject(
   { act, drawn }: Pick<Member, "act" | "drawn">,
   body: JsonObject,
@@ -41,7 +41,7 @@ const ACTS: Readonly<Record<Exclude<Act, "nothing">, (scene: Scenario) => Promis
     await patchAs("k9s", target, edits.change);
     await patchAs("Mozilla", target, edits.add);
   },
-  async "own it too"({ body }) {
+  async "co-own it"({ body }) {
     await admin().apply(withoutStringData(body), { as: "kustomize-controller", force: true });
   },
   async "apply it client-side"({ target, body, edits }) {

@@ -4,14 +4,14 @@ import type { Random } from "../../property/simulation/random.ts";
 import { marked } from "../manifests/kube-manifests.ts";
 import type { DrawnObject } from "./drawn-kinds.ts";
 
-/** What happens to a live object between the two commits, and how often. */
+/** The foreign changes to a live object between the two commits, with their weights. */
 const ACTS = {
   nothing: 5,
   change: 2,
   add: 2,
   remove: 1,
   "change and add": 1,
-  "own it too": 1,
+  "co-own it": 1,
   "apply it client-side": 1,
   delete: 2,
   "strip its labels": 1,
@@ -22,13 +22,13 @@ const ACTS = {
 
 export type Act = keyof typeof ACTS;
 
-/** One object of a state. */
+/** One object of a random state. */
 export interface Member {
   /** The manifest at the first and at the second commit. `undefined` if it is not in Git. */
   readonly before: JsonObject | undefined;
   readonly after: JsonObject | undefined;
   readonly drawn: DrawnObject;
-  /** It existed before the stack did. */
+  /** Whether another tool created the object before the stack existed. */
   readonly isTheirs: boolean;
   readonly act: Act;
 }
@@ -42,7 +42,7 @@ export interface Scenario {
   readonly hasNamespace: boolean;
   /** No foreign changes and no stuck rollouts. Such states mostly test pruning. */
   readonly isCalm: boolean;
-  /** By id, in the order in which they were drawn. */
+  /** The objects by id, in the order in which they were generated. */
   readonly members: Map<string, Member>;
 }
 
@@ -58,7 +58,9 @@ export function drawWeighted<Key extends string>(
   return dice.pick([first, ...more]);
 }
 
-/** Draws what happens to one object. `annotations` are in Git at both commits. */
+/**
+ * Generates one object's manifests and foreign change. `annotations` are in Git at both commits.
+ */
 export function drawMember(scene: Scenario, drawn: DrawnObject, annotations: JsonObject): Member {
   const { dice, isCalm } = scene;
   const isKept = dice.chance(0.25);
@@ -106,7 +108,7 @@ function leavesOf({ kind }: JsonObject, act: Act, dice: Random): JsonObject {
   return isGiven ? { "lockstep.dev/take-over": "another" } : {};
 }
 
-/** A workload whose pods never get ready. */
+/** With the given probability, changes a workload so that its pods never become ready. */
 function maybeStuck({ dice, isCalm }: Scenario, body: JsonObject, chance: number): JsonObject {
   const pods = objectAt(body, "spec", "template");
   if (pods === undefined || isCalm || !dice.chance(chance)) return body;

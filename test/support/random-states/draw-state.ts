@@ -8,20 +8,20 @@ import { admissionPolicy, namespaceObject, ownKind } from "./drawn-prerequisites
 /** A repository with two commits, and the cluster's content when the second one arrives. */
 export interface DrawnState {
   readonly seed: number;
-  /** The stack's namespace, made for this state. */
+  /** The stack's namespace, which is unique to this state. */
   readonly namespace: string;
   /** Whether the namespace exists before the stack does. */
   readonly hasNamespace: boolean;
   /** Lines of the stack's config. */
   readonly config: readonly string[];
-  /** If false, the first commit is not applied. */
+  /** Whether the first commit is applied. */
   readonly hasHistory: boolean;
-  /** The most passes for the first commit. A low number models an agent that was killed. */
+  /** The maximum number of passes for the first commit. A low number models a killed agent. */
   readonly passesMax: number;
   /** A user suspends the stack before the second commit. */
   readonly isSuspended: boolean;
   readonly members: readonly Member[];
-  /** Between objects of the second commit. */
+  /** The dependencies between objects of the second commit. */
   readonly edges: readonly DrawnEdge[];
 }
 
@@ -64,7 +64,7 @@ const CONFIGS = {
 
 const PASSES_MAX = 8;
 
-/** The state of a seed. The namespace has to be new. */
+/** Generates a seed's state. The namespace must be unused. */
 export function drawState(seed: number, namespace: string): DrawnState {
   const scene = drawScenario(namespace, seededRandom(seed));
   const { dice, members } = scene;
@@ -141,7 +141,7 @@ function put(scene: Scenario, drawn: DrawnObject, namespace: string): readonly D
   return edgesOf(id, member.after, { after, namespace });
 }
 
-/** A namespace of its own, with an object in it. */
+/** Adds a second Namespace, with a ConfigMap in it. */
 function putInner(scene: Scenario): readonly DrawnEdge[] {
   const inner = `${scene.namespace}-inner`;
   const drawn = DRAWN_KINDS.ConfigMap(namesFor(scene, "inside"));

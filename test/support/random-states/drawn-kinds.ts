@@ -6,7 +6,7 @@ import { elasticObject } from "../rollout/elastic-objects.ts";
 /** An object's first manifest, and merge patches for its possible changes. */
 export interface DrawnObject {
   readonly body: JsonObject;
-  /** The next commit. */
+  /** The change in the second commit. */
   readonly next: JsonObject;
   /** A change that the server rejects, at least if the object exists. */
   readonly refused: JsonObject;
@@ -18,7 +18,10 @@ export interface DrawnObject {
   };
 }
 
-/** Names of objects that were drawn before, by kind; empty where there is none. */
+/**
+ * The new object's name, and the names of earlier objects that it can refer to. A name is empty if
+ * there is no such object.
+ */
 export interface DrawnBefore {
   readonly name: string;
   /** A Deployment or StatefulSet. */
@@ -32,7 +35,7 @@ export interface DrawnBefore {
 export const LABEL: JsonObject = { metadata: { labels: { theirs: "9" } } };
 const UNKNOWN_FIELD: JsonObject = { nobodyKnowsThis: "1" };
 
-/** Namespaced kinds, each with a change that the server rejects. */
+/** A generator for each namespaced kind. */
 export const DRAWN_KINDS = {
   ConfigMap: ({ name }) => ({
     body: settings(name, { mode: "1", kept: "x" }),
@@ -177,7 +180,7 @@ export const DRAWN_KINDS = {
 
 export type DrawnKind = keyof typeof DRAWN_KINDS;
 
-/** An object without anything but its name. */
+/** An object with only an apiVersion, kind and name. */
 export function typed(apiVersion: string, kind: string, name: string): JsonObject {
   return { apiVersion, kind, metadata: { name } };
 }

@@ -15,7 +15,7 @@ function team(value: string | null): JsonObject {
   return { metadata: { labels: { team: value } } };
 }
 
-/** A kind of its own for each state: its CRD is in the same commit as the object, which has no status subresource. */
+/** A CRD and a custom resource for the same commit. The kind has no status subresource. */
 export function ownKind(group: string): {
   readonly crd: DrawnObject;
   readonly object: DrawnObject;
@@ -39,7 +39,7 @@ export function ownKind(group: string): {
   };
 }
 
-/** Rejects the second commit's ConfigMaps in one namespace. */
+/** An admission policy and binding that reject the second commit's ConfigMaps in one namespace. */
 export function admissionPolicy(namespace: string): readonly DrawnObject[] {
   const group = "admissionregistration.k8s.io/v1";
   const resources = { apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"] };

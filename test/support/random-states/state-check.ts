@@ -58,8 +58,8 @@ function findDisorder(
 }
 
 /**
- * Rejections that a dry run would have predicted. It cannot if the namespace is created or changed
- * in the same pass, or if a pending ownership transfer may remove the cause.
+ * Finds rejected writes that the preflight should have predicted. Skips objects whose namespace is
+ * written in the same pass, or whose ownership is transferred first.
  */
 function findUnforeseen(
   { config }: StateResult["state"],
@@ -71,5 +71,5 @@ function findUnforeseen(
   return sent
     .filter(({ entry }) => entry.code >= 400)
     .filter(({ id, entry }) => !moved.has(id) && !written.has(`Namespace/${entry.namespace}`))
-    .map(({ id, verb, entry }) => `a dry run would have told: ${id} ${verb} ${entry.code}`);
+    .map(({ id, verb, entry }) => `not predicted by the preflight: ${id} ${verb} ${entry.code}`);
 }

@@ -90,7 +90,7 @@ async function makeBefore({ members, namespace }: DrawnState): Promise<void> {
   }
 }
 
-/** What the cluster and the repository hold when the plan is made. */
+/** Sets up the cluster and the repository as the plan will see them. */
 async function prepare(state: DrawnState, place: Place): Promise<void> {
   const { namespace, members } = state;
   if (state.hasNamespace) await makeNamespace(namespace);
@@ -223,7 +223,10 @@ async function wereOthersThere(
   );
 }
 
-/** Endpoints follow pods asynchronously, and no plan depends on them. */
+/**
+ * Whether a write concerns this state. Events and endpoints are ignored: they change
+ * asynchronously, and no plan depends on them.
+ */
 function isWithin({ namespace, resource, name }: AuditEntry, own: string): boolean {
   if (["events", "endpoints", "endpointslices"].includes(resource)) return false;
   return namespace.startsWith(own) || name.startsWith(own);

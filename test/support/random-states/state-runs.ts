@@ -7,7 +7,7 @@ import { runState, type StateResult } from "./state-run.ts";
 
 /** An inclusive range of seeds. */
 export interface StateRange {
-  /** `0-39`: as `PREVIEW_SEED` takes it. */
+  /** The range as text, such as `0-39`, in the format of `PREVIEW_SEED`. */
   readonly seeds: string;
   readonly first: number;
   readonly last: number;
@@ -15,13 +15,16 @@ export interface StateRange {
 
 /** The results of many states. */
 export interface StateResults {
-  /** Where plan and pass differ, by seed. */
+  /** The differences between plan and pass, each with its seed. */
   readonly faults: readonly string[];
-  /** The requests that were planned, and how often: `transfer, apply`. */
+  /** How often each request sequence, such as `transfer, apply`, was planned. */
   readonly planned: ReadonlyMap<string, number>;
 }
 
-/** How often a state is tried when another client writes between plan and pass. */
+/**
+ * The maximum number of attempts at a state. It is retried if another client writes between plan
+ * and pass.
+ */
 const TRIES_MAX = 4;
 const SOAK_STATES = 200;
 /** States in one soak test. */
@@ -57,7 +60,7 @@ export async function runStates(
   const free = [...users];
   const limit = pLimit(users.length);
   const seeds = Array.from({ length: last - first + 1 }, (_, index) => first + index);
-  // Waits for all before failing, because one that still runs would write into the next test.
+  // Waits for all states before failing, so that none writes during the next test.
   const ends = await Promise.allSettled(
     seeds.map(async (seed) =>
       limit(async () => {

@@ -105,7 +105,7 @@ async function doAct(
     case "change a part":
       await updateAs(by, target, changed(part.fields));
       return;
-    case "take a part anew":
+    case "change a part and change it back":
       await updateAs(by, target, changed(part.fields));
       await updateAs(by, target, part.fields);
       return;
@@ -149,7 +149,7 @@ async function applyAs(as: string, body: JsonObject): Promise<void> {
   await admin().apply(body, { as, force: true });
 }
 
-/** Reads, changes and puts, as an editor does. */
+/** Updates the object with a GET and a PUT, as an editor does. */
 async function updateAs(as: string, target: Target, fields: JsonObject): Promise<void> {
   const live = await admin().get(target);
   await admin().update(mergeParts(live, fields), { as });
@@ -208,7 +208,7 @@ async function reset(target: Target): Promise<void> {
   await admin().patch(target, { merge: { metadata: { managedFields: [{}] } } }, { as: "resetter" });
 }
 
-/** More than the ten Update managers that the server keeps apart. */
+/** Writes as twelve managers. The server keeps ten Update entries and merges the oldest. */
 async function writeAsMany(target: Target): Promise<void> {
   for (let index = 0; index < 12; index += 1) {
     const labels = { [`many-${index}`]: "1" };

@@ -11,7 +11,7 @@ import type { FuzzCase } from "./draw-case.ts";
 import type { Part } from "./kinds.ts";
 import { findMissingFields, valueIn } from "./merge-parts.ts";
 
-/** One object as the server stores it. */
+/** The versions of one object that the checks compare. */
 export interface CheckedObjects {
   /** The object just before Git dropped its parts. */
   readonly before: JsonObject;
@@ -20,7 +20,10 @@ export interface CheckedObjects {
   readonly clean: JsonObject;
 }
 
-/** The errors in an object after the last commit was reconciled. It uses only the server's data. */
+/**
+ * Returns the failures in an object after the last commit was reconciled, using only the server's
+ * data.
+ */
 export function checkCase(fuzzCase: FuzzCase, objects: CheckedObjects): readonly string[] {
   const { before, after } = objects;
   return [
@@ -59,12 +62,15 @@ function remains(
 ): readonly string[] {
   const there = valueIn(after, place);
   if (there === undefined || !holdsValue(there, value)) return [];
-  // The server writes some empty maps of its own kinds by itself.
+  // The server itself adds some empty maps to built-in kinds.
   if (isJsonEqual(there, valueIn(clean, place))) return [];
   return [`${part.owned}: ${place.join(" ")} = ${JSON.stringify(there)} remains`];
 }
 
-/** Whether any of the value remains. A map may stay for another manager's keys, but not empty. */
+/**
+ * Whether any part of a dropped value remains. A map may stay for another manager's keys, but an
+ * empty map counts as remaining.
+ */
 function holdsValue(there: Json, value: Json): boolean {
   if (isJsonObject(there) && isJsonObject(value)) {
     const isBare = Object.keys(there).length === 0;
@@ -93,7 +99,7 @@ function findAdditions(before: JsonObject, after: JsonObject): readonly string[]
         ),
     )
     .filter((place) => !isForgotten(place.join("."), after))
-    .map((place) => `what somebody added at ${place.join(" ")} remains`);
+    .map((place) => `the foreign addition at ${place.join(" ")} remains`);
 }
 
 /** Whether a label lost its owner when the server merged the oldest managers. */
@@ -120,7 +126,7 @@ function withoutBookkeeping(object: JsonObject): JsonObject {
   return { ...object, metadata: { labels, annotations } };
 }
 
-/** Finds changes to allowed managers' entries and to never-touched fields. */
+/** Finds changes to allowed managers' entries and to protected fields. */
 function findLost(before: JsonObject, after: JsonObject): readonly string[] {
   const kept = entriesOf(before).filter(
     (name) => name.startsWith(`${ALLOWED} `) || name === "operator Update status",
@@ -128,7 +134,7 @@ function findLost(before: JsonObject, after: JsonObject): readonly string[] {
   const entries = kept.flatMap((name) =>
     isJsonEqual(entryOf(before, name) ?? null, entryOf(after, name) ?? null)
       ? []
-      : [`the entry of ${name} is another: ${JSON.stringify(entryOf(after, name))}`],
+      : [`the entry of ${name} has changed: ${JSON.stringify(entryOf(after, name))}`],
   );
   const values = [
     ["status", "phase"],

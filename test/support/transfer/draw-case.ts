@@ -32,7 +32,7 @@ const ACTS = [
   "add by update",
   "add at another version",
   "change a part",
-  "take a part anew",
+  "change a part and change it back",
   "allowed: add by update",
   "allowed: add by apply",
   "allowed: co-own a part",
@@ -49,7 +49,7 @@ type Act = (typeof ACTS)[number];
 /** Field manager names of interactive clients. */
 const PEOPLE = ["kubectl-edit", "k9s", "Mozilla", "aaa", "zzz", "kubectl-patch"] as const;
 
-/** An act with its random parameters. */
+/** A foreign write with its random parameters. */
 export interface DrawnAct {
   readonly act: Act;
   readonly by: string;
@@ -91,7 +91,7 @@ export function drawCase(seed: number): FuzzCase {
   };
 }
 
-/** One line for a title or a message. */
+/** Describes a case on one line. */
 export function briefCase({ seed, kind, start, acts }: FuzzCase): string {
   const told = acts.map(({ act, by, part }) => `${act} (${by}, ${part.owned})`).join("; ");
   return `seed ${seed}: ${kind.kind}, start: ${start}; then: ${told}`;

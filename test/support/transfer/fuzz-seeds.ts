@@ -1,6 +1,8 @@
 import { suiteSize } from "../runner/soak.ts";
 
-/** Objects share a stack in groups, and the groups run concurrently. */
+/**
+ * The number of seeds to run. Each group of seeds shares a stack, and the groups run concurrently.
+ */
 const SEEDS = suiteSize({ sample: 10, soak: 320 });
 export const GROUP = 40;
 

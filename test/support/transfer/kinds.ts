@@ -3,7 +3,7 @@ import type { JsonObject } from "../../../src/core/model/object/json.ts";
 /** Fields that Git may set and later drop. Their values differ from the server's defaults. */
 export interface Part {
   readonly fields: JsonObject;
-  /** The path in `ownedPaths` that identifies the part's owner. */
+  /** A path, as `ownedPaths` formats it, whose owner counts as the owner of these fields. */
   readonly owned: string;
 }
 
@@ -148,7 +148,10 @@ const CONFIG_MAP: FuzzKind = {
   tuned: { data: { tuned: "yes" } },
 };
 
-/** Maps, a keyed list, a set list and an atomic list by its schema; the same at both versions. */
+/**
+ * A custom kind with maps, a keyed list, a set list and an atomic list. Both versions have the same
+ * schema.
+ */
 const GADGET: FuzzKind = {
   apiVersion: "transfer.example.com/v2",
   otherVersion: "transfer.example.com/v1",
@@ -177,7 +180,7 @@ const GADGET: FuzzKind = {
   status: { phase: "Going" },
 };
 
-/** No schema below `spec`. */
+/** A custom kind with no schema below `spec`. */
 const LOOSE: FuzzKind = {
   apiVersion: "transfer.example.com/v1",
   kind: "Loose",

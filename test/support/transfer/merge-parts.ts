@@ -6,7 +6,7 @@ import {
   type JsonObject,
 } from "../../../src/core/model/object/json.ts";
 
-/** The merge keys of the lists in these kinds. */
+/** The merge keys of the lists in the fuzzer's kinds. */
 const ITEM_NAMES = ["name", "mountPath", "containerPort", "port"];
 
 /** Merges maps by key and lists by item. For other values, the second body wins. */

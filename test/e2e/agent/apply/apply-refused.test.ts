@@ -110,7 +110,7 @@ describeReal("Refused manifests", () => {
       ({ who }) => who === "a policy",
     ),
   )(
-    "an apply that $who rejects holds only its dependents, and drift is still detected",
+    "an apply that $who rejects holds only the object's dependents, and drift is still reverted",
     async ({ bad, code }) => {
       const stack = await openTestStack({ config: ["apply: { preflight: false }"] });
       const { namespace } = stack;

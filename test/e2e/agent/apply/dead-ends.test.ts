@@ -57,7 +57,7 @@ const TOKEN = {
   metadata: { name: "token", annotations: { "kubernetes.io/service-account.name": "robot" } },
 };
 
-describeReal("Applying without dead ends", () => {
+describeReal("Changes that could block a rollout forever", () => {
   test.concurrent("server defaults do not block a new strategy or volume source", async ({
     onTestFinished,
   }) => {
@@ -162,7 +162,9 @@ describeReal("Applying without dead ends", () => {
     expect(await findLive(stack, settings("late", {}))).toBeDefined();
   });
 
-  test.concurrent("a chart's uninstall Job is named and not run", async ({ onTestFinished }) => {
+  test.concurrent("a chart's post-delete Job is reported and not run", async ({
+    onTestFinished,
+  }) => {
     const stack = await openTestStack({ whenDone: onTestFinished });
     const job = {
       apiVersion: "batch/v1",

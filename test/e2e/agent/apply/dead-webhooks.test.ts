@@ -7,7 +7,7 @@ import { sampleRows } from "../../../support/runner/soak.ts";
 import { openTestStack, type TestStack, type WhenDone } from "../../../support/stack/test-stack.ts";
 import { commitOnly, syncOnly } from "../../../support/stack/whole-commits.ts";
 
-/** Calls to a headless Service fail without any network traffic. */
+/** The webhook's Service. It is headless, so calls to it fail without any network traffic. */
 const SERVICE = service("policy", { clusterIP: "None", ports: [{ port: 443 }] });
 
 const EXEMPT = {
@@ -76,13 +76,16 @@ describeReal("A webhook that is down and intercepts its own backend", () => {
       ],
       ({ what }) => what === "an exemption",
     ),
-  )("one sync applies $what and the repair", async ({ type, repair }, { onTestFinished }) => {
-    const stack = await openBroken(onTestFinished, {}, type);
-    await syncOnly(stack, SERVICE, backend("2.0.0"), webhook(stack, repair, type));
-    expect(await imageOf(stack)).toBe("policy:2.0.0");
-  });
+  )(
+    "one sync applies a webhook change ($what) together with the backend fix",
+    async ({ type, repair }, { onTestFinished }) => {
+      const stack = await openBroken(onTestFinished, {}, type);
+      await syncOnly(stack, SERVICE, backend("2.0.0"), webhook(stack, repair, type));
+      expect(await imageOf(stack)).toBe("policy:2.0.0");
+    },
+  );
 
-  test.concurrent("a repair of the backend alone is a Deadlock, which removing the webhook ends", async ({
+  test.concurrent("a fix of only the backend is reported as a Deadlock until the webhook is removed", async ({
     onTestFinished,
   }) => {
     const stack = await openBroken(onTestFinished, {});

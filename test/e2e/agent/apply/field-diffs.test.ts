@@ -58,7 +58,7 @@ function drawObjects(dice: Random): JsonObject[] {
   ];
 }
 
-/** Every scalar by its path. It shares no code with the product's diff. */
+/** Lists every scalar with its path, without using the product's diff code. */
 function leaves(value: Json | undefined, path: string): [string, Json][] {
   if (Array.isArray(value)) {
     return value.flatMap((item, index) =>
@@ -74,7 +74,10 @@ function leaves(value: Json | undefined, path: string): [string, Json][] {
   return value === undefined || isBookkeeping ? [] : [[path, value]];
 }
 
-/** The leaves of an object after its diff, whose old values must be the live ones. */
+/**
+ * Applies a diff to an object's scalars, and asserts that the diff's old values match the live
+ * ones.
+ */
 function applyDiff(
   old: JsonObject | undefined,
   diff: ObjectDiff | undefined,

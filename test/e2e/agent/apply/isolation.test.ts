@@ -15,7 +15,7 @@ import { blockersOf, passes, passUntil } from "../../../support/stack/follow-sta
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-/** The sample still exceeds the number of objects that the agent writes concurrently. */
+/** The number of objects. Even the sample size exceeds the agent's write concurrency. */
 const COUNT = suiteSize({ sample: 40, soak: 200 });
 const NAMES = Array.from({ length: COUNT - 1 }, (_, index) => `settings-${index}`);
 
@@ -115,7 +115,9 @@ function others(version: string): readonly JsonObject[] {
   return NAMES.map((name) => settings(name, { version }));
 }
 
-/** Adds a key to each, and waits until the agent has seen it. */
+/**
+ * Adds a key to each ConfigMap as another manager, and waits for the watch to deliver the changes.
+ */
 async function edit(stack: TestStack, names: readonly string[]): Promise<void> {
   const targets = names.map((name) => targetIn(stack.namespace, settings(name, {})));
   await Promise.all(

@@ -80,7 +80,7 @@ describeReal("Jobs", () => {
     expect(await admin().find(targetIn(stack.namespace, AFTER))).toBeDefined();
 
     await untilGone(stack, job);
-    await passUntil(stack, "it is seen", () => phaseOf(stack, job) === "Done");
+    await passUntil(stack, "the agent has seen the change", () => phaseOf(stack, job) === "Done");
     await passes(stack, 3);
     expect([phaseOf(stack, job), stack.stack.status.inSync, stack.stack.status.drift]).toEqual([
       "Done",
@@ -120,7 +120,7 @@ describeReal("Jobs", () => {
     expect(await admin().find(targetIn(stack.namespace, AFTER))).toBeDefined();
   });
 
-  test("a failed Job opens no gate, and does not run again after its deletion", async () => {
+  test("a failed Job holds its dependents, and does not run again after its deletion", async () => {
     const job = migrate("fail-1");
     const stack = await openTestStack();
     const mark = await auditMark();
@@ -135,7 +135,7 @@ describeReal("Jobs", () => {
       const live = await admin().get(targetIn(stack.namespace, job));
       return conditionStatus(live, "Failed") === "True";
     });
-    await passUntil(stack, "it is seen", () => hasEnded(stack));
+    await passUntil(stack, "the agent has seen the change", () => hasEnded(stack));
     await admin().delete(targetIn(stack.namespace, job));
     await untilGone(stack, job);
     await stack.sync();

@@ -71,8 +71,8 @@ async function requestsSince(stack: TestStack, mark: number): Promise<readonly A
 }
 
 /**
- * Runs passes until one sends no request and the state ConfigMap is current. It is written at most
- * once a second.
+ * Runs passes until a pass sends no request and the state ConfigMap is current. The ConfigMap is
+ * written at most once a second.
  */
 async function settle(stack: TestStack): Promise<void> {
   const { agentNamespace: namespace, name } = stack;
@@ -82,7 +82,7 @@ async function settle(stack: TestStack): Promise<void> {
     await stack.pass();
     if ((await requestsSince(stack, mark)).length > 0) return false;
     const reported = textAt(await admin().get(parent), "data", "status.json") ?? "";
-    // The write count is stored only together with another change.
+    // The write count is left out, because it is stored only when something else changes.
     const { writes: _, ...present } = stack.stack.status;
     expect(JSON.parse(reported)).toMatchObject({ stacks: [present] });
     return true;
@@ -98,8 +98,8 @@ async function versionsOf(targets: readonly Target[]): Promise<readonly string[]
   );
 }
 
-describeReal("Quiet when converged", () => {
-  test("passes over empty lists, numbers, quantities and defaults send no request, and a restart dry-runs only a Secret", async () => {
+describeReal("A stack that is in sync", () => {
+  test("manifests that the server normalizes cause no further requests, and a restart dry-runs only the Secret", async () => {
     const { stack, targets } = await openOddStack();
     await settle(stack);
     const before = await versionsOf(targets);

@@ -16,13 +16,13 @@ describeReal("Immutable objects with foreign changes", () => {
     sampleRows(
       [
         {
-          leave: "when recreation is not allowed",
+          when: "when recreation is not allowed",
           marks: {},
           writes: ["patch 200", "patch 200"],
           inSync: false,
         },
         {
-          leave: "before the delete, when recreation is allowed",
+          when: "before the delete, when recreation is allowed",
           marks: ALLOWED,
           writes: ["patch 200", "patch 200", "delete 200", "patch 201"],
           inSync: true,
@@ -30,7 +30,7 @@ describeReal("Immutable objects with foreign changes", () => {
       ],
       ({ inSync }) => inSync,
     ),
-  )("a foreign addition is reverted and attributed: $leave", async (row) => {
+  )("a foreign addition is reverted and attributed $when", async (row) => {
     const stack = await openTestStack();
     const before = marked(rolling("web", "1.0.0"), row.marks);
     const labels = { app: "web", part: "front" };

@@ -50,14 +50,14 @@ describeReal("The order of recreation", () => {
 
     const second = await startAgent(stack);
     await eventually(
-      `it is there again; the agent said: ${second.said()}`,
+      `the Deployment is recreated; agent output: ${second.said()}`,
       async () => textAt(await admin().find(target), "spec", "selector", "matchLabels", "part"),
       { timeoutMs: 25_000 },
     );
     expect(await writesOf(stack, mark, after)).toEqual(["delete 200", "patch 201"]);
   }, 120_000);
 
-  test("a target that is recreated at a lower version follows its dependent", async () => {
+  test("a target that is recreated at a lower version is written after its dependent", async () => {
     const stack = await openTestStack();
     await stack.commit(
       manifestFiles(

@@ -154,7 +154,7 @@ describeReal("Immutable fields", () => {
     expect(await writesOf(stack, mark, after)).toEqual(["delete 200", "patch 201"]);
   });
 
-  test("a dry run precedes the guarded delete, and the create waits for the last old pod", async () => {
+  test("a dry run precedes the delete with preconditions, and the create waits until the old pods are gone", async () => {
     const stack = await openTestStack();
     const pods = { "test.lockstep.dev/stops-after": "1s" };
     const before = marked(rolling("web", "1.0.0", { pods }), ALLOWED);

@@ -35,7 +35,7 @@ function server(apiVersion: string, spec: JsonObject): JsonObject {
 
 const TEXT = { type: "string" };
 
-/** Holds an object until the ConfigMap `go` exists. */
+/** An annotation that holds an object until the ConfigMap `go` exists. */
 const HELD = { annotations: { "lockstep.dev/after": "ConfigMap/go@exists" } };
 
 describeReal("Problems reported against other tools", () => {

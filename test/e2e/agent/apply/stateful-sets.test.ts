@@ -57,7 +57,7 @@ async function podUids({ namespace }: TestStack): Promise<readonly string[]> {
   return (await admin().list({ apiVersion: "v1", kind: "Pod", namespace })).map(uidOf);
 }
 
-/** What the status says about the StatefulSet. */
+/** The StatefulSet's cause and condition messages, joined. */
 function adviceOf(stack: TestStack): string {
   const { cause, conditions = [] } = stack.object(`StatefulSet.apps/${stack.namespace}/db`) ?? {};
   return [cause, ...conditions].map((each) => each?.message ?? "").join("; ");
@@ -71,7 +71,7 @@ async function followAdvice(stack: TestStack): Promise<void> {
 }
 
 describeReal("StatefulSets that need a manual step", () => {
-  test.concurrent("larger claims are named with a command that grows them, and no pod stops", async ({
+  test.concurrent("for larger claim templates, the status gives a command that expands the claims, and no pod stops", async ({
     onTestFinished,
   }) => {
     const stack = await openWithVolumes(onTestFinished, true);
@@ -89,7 +89,7 @@ describeReal("StatefulSets that need a manual step", () => {
     expect(await podUids(stack)).toEqual(pods);
   });
 
-  test.concurrent("claims that cannot grow keep it out of sync, even once it is replaced", async ({
+  test.concurrent("claims that cannot be expanded keep the StatefulSet out of sync, even after it is recreated", async ({
     onTestFinished,
   }) => {
     const stack = await openWithVolumes(onTestFinished, false);
@@ -108,7 +108,7 @@ describeReal("StatefulSets that need a manual step", () => {
     expect(await podUids(stack)).toEqual(pods);
   });
 
-  test.concurrent("a broken pod that outlives the revert is named at once", async ({
+  test.concurrent("a broken pod that remains after a rollback is reported with the command that deletes it", async ({
     onTestFinished,
   }) => {
     const stack = await openTestStack({ whenDone: onTestFinished });
@@ -124,7 +124,7 @@ describeReal("StatefulSets that need a manual step", () => {
     await stack.until("the stack is in sync", ({ inSync }) => inSync);
   });
 
-  test.concurrent("removing one that takes its claims along says that data is deleted", async ({
+  test.concurrent("the plan warns of data loss when pruning a StatefulSet would delete its claims", async ({
     onTestFinished,
   }) => {
     const stack = await openTestStack({ whenDone: onTestFinished });

@@ -100,7 +100,7 @@ describeReal("a push during a bad rollout", () => {
   });
 });
 
-/** `api` depends on `db` and `notes`. */
+/** The manifests of one commit: `db`, `notes`, and `api`, which depends on both. */
 function files(
   version: string,
   bad: { readonly tag?: string; readonly isNeverReady?: boolean; readonly data: JsonObject },

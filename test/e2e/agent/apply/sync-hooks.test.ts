@@ -24,7 +24,7 @@ const MIGRATE = hookJob("migrate", PRE);
 const PAUSED = { spec: { suspend: true } };
 const RESUMED = { spec: { suspend: false } };
 const HELD = { inSync: false };
-/** Writes are listed as `+` for a create, `~` for an update and `-` for a delete. */
+/** The writes when the hook runs again. `+` is a create, `~` an update and `-` a delete. */
 const RERUN = ["-jobs/migrate", "+jobs/migrate", "~configmaps/app"];
 
 function app(version: number): JsonObject {
@@ -149,7 +149,7 @@ describeReal("hook runs", () => {
 });
 
 describeReal("hook failures", () => {
-  test.concurrent("a failed hook holds changes and prunes after its deletion, until a retry or a fix", async (context) => {
+  test.concurrent("a failed hook holds changes and pruning, even after its Job is deleted, until a retry or a fix", async (context) => {
     const stack = await HookStack.open(context);
     await stack.commit(app(1), secret("a"));
     await stack.sync();

@@ -44,7 +44,7 @@ describeReal("ClusterPort on a real API server", () => {
       expect(text).toBe(found);
     });
 
-    test("are discovered once, and a missing one at most once a second", async () => {
+    test("discovery is cached, and repeated at most once a second for a missing kind", async () => {
       const { cluster, user } = await connectTestCluster();
       const mark = await auditMark();
       await cluster.findKind({ group: "apps", kind: "Deployment" });
@@ -59,7 +59,7 @@ describeReal("ClusterPort on a real API server", () => {
   });
 
   describe("reads", () => {
-    test("an object, a missing one, a missing namespace and a kind that is not served", async () => {
+    test("distinguish an existing object, a missing object, a missing namespace and an unserved kind", async () => {
       const { cluster } = await connectTestCluster();
       const namespace = await freshNamespace();
       await admin().create(configMap(namespace, "here"));

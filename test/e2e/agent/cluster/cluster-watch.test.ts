@@ -149,7 +149,7 @@ describeReal("ClusterPort on a real API server", () => {
       const seen = calls;
       await admin().create(configMap(namespace, "later"));
       const other = cluster.watch({ ...CONFIG_MAPS, namespace }, () => {});
-      await eventually("another following saw it", () => namesIn(other).includes("later"));
+      await eventually("another watch has the new object", () => namesIn(other).includes("later"));
       expect([calls, namesIn(following).includes("later")]).toEqual([seen, false]);
     });
   });

@@ -14,7 +14,7 @@ import { admin, describeReal, freshNamespace } from "../../../support/cluster/re
 
 describeReal("ClusterPort on a real API server", () => {
   describe("writes", () => {
-    test("an apply creates and then updates, with one Apply entry of our manager", async () => {
+    test("an apply creates and then updates, leaving one Apply entry for Lockstep", async () => {
       const { cluster, user } = await connectTestCluster();
       const namespace = await freshNamespace();
       const ref = configMapRef(namespace, "settings");
@@ -41,7 +41,7 @@ describeReal("ClusterPort on a real API server", () => {
       ]);
     });
 
-    test("a dry run and a probe change nothing and count as reads", async () => {
+    test("a dry-run apply and a dry-run create change nothing and are not counted as writes", async () => {
       const { cluster } = await connectTestCluster();
       const namespace = await freshNamespace();
       const ref = configMapRef(namespace, "trial");
@@ -53,10 +53,10 @@ describeReal("ClusterPort on a real API server", () => {
     });
 
     test.each([
-      { who: "the object changed since the read", stale: "resourceVersion" },
-      { who: "the object is another one by now", stale: "uid" },
-      { who: "the object is gone", stale: "object" },
-    ])("an apply is a conflict when $who", async ({ stale }) => {
+      { when: "the object changed since the read", stale: "resourceVersion" },
+      { when: "the object was recreated", stale: "uid" },
+      { when: "the object is gone", stale: "object" },
+    ])("an apply conflicts when $when", async ({ stale }) => {
       const { cluster } = await connectTestCluster();
       const namespace = await freshNamespace();
       const ref = configMapRef(namespace, "raced");
@@ -101,7 +101,7 @@ describeReal("ClusterPort on a real API server", () => {
       expect(managersOf(patched)).toEqual(["lockstep Apply"]);
     });
 
-    test("a missing namespace has a code of its own", async () => {
+    test("a missing namespace has its own error code", async () => {
       const { cluster } = await connectTestCluster();
       const body = configMap("no-such-namespace", "a");
       const refusal = await errorOf(
@@ -112,7 +112,7 @@ describeReal("ClusterPort on a real API server", () => {
       );
     });
 
-    test("an event of the same kind is one series whose count grows", async () => {
+    test("identical Events form one series with a growing count, and long messages are truncated", async () => {
       const { cluster } = await connectTestCluster();
       const namespace = await freshNamespace();
       const object = await admin().create(configMap(namespace, "web"));

@@ -77,7 +77,7 @@ describeReal("the generated roles", () => {
     await passUntil(first, "it rolls back", ({ inSync }) => inSync);
   });
 
-  test("a kind that was in one of two namespaces leaves the inventory with its last object", async () => {
+  test("a kind is removed from the ApplySet's kinds when its last object is pruned", async () => {
     const stack = await openTestStack();
     const namespace = await freshNamespace();
     await sync(stack, service("web"), settings("a", {}, { namespace }));

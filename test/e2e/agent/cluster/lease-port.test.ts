@@ -13,7 +13,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { SYSTEM_CLOCK } from "../../../support/time/system-ports.ts";
 
 describeReal("LeasePort on a real API server", () => {
-  test("the holder keeps a Lease by renewing it, and another takes it after 13 s without a renewal", async () => {
+  test("renewals keep a Lease, and another replica acquires it after 13 s without a renewal", async () => {
     const namespace = await freshNamespace();
     const clock = new MovedClock();
     const first = await connectTestCluster({ namespace, holder: "first", clock });
@@ -74,7 +74,7 @@ describeReal("LeasePort on a real API server", () => {
     expect(states.filter((state) => state.kind === "held")).toHaveLength(1);
   });
 
-  test("heartbeats need only get, create and patch, and outlast the deletion of their Lease", async () => {
+  test("heartbeats need only get, create and patch, and recreate their Lease if it is deleted", async () => {
     const namespace = await freshNamespace();
     const user = await takeUser({ isAdmin: false });
     const rbac = {
@@ -112,7 +112,7 @@ describeReal("LeasePort on a real API server", () => {
     expect(await write("a", beat)).toEqual({ a: beat });
   });
 
-  test("a holder learns that another one held the Lease in between, or that it vanished", async () => {
+  test("hold reports that the Lease was lost or deleted since the last renewal", async () => {
     const namespace = await freshNamespace();
     const { lease } = await connectTestCluster({ namespace, holder: "first" });
     const target = { apiVersion: "coordination.k8s.io/v1", kind: "Lease", namespace, name: "shop" };

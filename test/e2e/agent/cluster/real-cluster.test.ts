@@ -14,7 +14,7 @@ import { setElasticStatus } from "../../../support/rollout/set-elastic-status.ts
 import { eventually } from "../../../support/runner/eventually.ts";
 
 describeReal("The test control plane", () => {
-  test("a Deployment rolls, and says why when its image is broken", async () => {
+  test("a Deployment rolls out, and its pods report a broken image", async () => {
     const namespace = await freshNamespace();
     await admin().create(deployment(namespace, "web:1.0.0"));
     const web = { apiVersion: "apps/v1", kind: "Deployment", namespace, name: "web" };
@@ -41,7 +41,7 @@ describeReal("The test control plane", () => {
     expect(reasons).toContain("ImagePullBackOff");
   });
 
-  test("a pod becomes ready as late as its annotation says", async () => {
+  test("a pod becomes ready after the delay in its annotation", async () => {
     const namespace = await freshNamespace();
     const slow = deployment(namespace, "web:1.0.0", { "test.lockstep.dev/ready-after": "1s" });
     await admin().create(slow);

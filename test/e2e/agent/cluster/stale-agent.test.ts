@@ -10,7 +10,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-/** A dead agent's Lease lasts 15 s. */
+/** Wait options that outlast a dead agent's Lease (15 s). */
 const LEASE = { timeoutMs: 60_000 };
 const COLOURS = settings("colours", { sky: "blue" });
 const SHAPES = settings("shapes", { sun: "round" });
@@ -38,7 +38,7 @@ describeReal("An agent with an outdated commit", () => {
     const mark = await auditMark();
     sleeper.wake();
     await eventually(
-      `the sleeper holds the stack, and misses its repository; it said: ${sleeper.said()}`,
+      `the resumed agent leads the stack and cannot reach its repository; its output: ${sleeper.said()}`,
       async () => (await statusOf(stack)).includes(stack.repository),
       LEASE,
     );
@@ -51,7 +51,7 @@ describeReal("An agent with an outdated commit", () => {
 
 async function untilSky(stack: TestStack, sky: string, said: () => string): Promise<void> {
   await eventually(
-    `the sky is ${sky}; the agent said: ${said()}`,
+    `the sky is ${sky}; agent output: ${said()}`,
     async () => {
       const live = await admin().find(targetIn(stack.namespace, COLOURS));
       return textAt(live, "data", "sky") === sky;

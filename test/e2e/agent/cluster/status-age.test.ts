@@ -10,7 +10,10 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
-/** The output of `status` from a separate agent: the summary and the lines below it. */
+/**
+ * Runs `status` in a separate agent, and returns the summary and its notes, without the object
+ * lines.
+ */
 async function statusLinesOf(like: TestStack, clock = movableClock()): Promise<readonly string[]> {
   const asking = await openTestStack({ like, clock });
   const mark = await auditMark();
@@ -46,7 +49,7 @@ describeReal("The age of a status", () => {
       return said[0]?.includes("in sync") === true ? said : undefined;
     });
     expect(current).toEqual([expect.stringMatching(/: in sync at [0-9a-f]{7} \(1 object\)$/), ""]);
-    // As after a kill: the Lease names its holder, and an hour has passed.
+    // Simulates a killed agent: the Lease still has a holder, and an hour has passed.
     const later = movableClock();
     later.move(60 * MINUTE_MS);
     expect(await statusLinesOf(stack, later)).toEqual([

@@ -19,7 +19,7 @@ const RULES = [
   "{ manager: of-path, paths: [/metadata/annotations/of-path] }",
 ];
 
-/** Each adds an annotation named after itself. */
+/** Field managers that each add an annotation with their own name, by Update. */
 const UPDATERS = ["exact", "exact-not", "prefix-a", "prefix", "blue-1", "blue-10", "applier"];
 
 describeReal("Allow rules", () => {

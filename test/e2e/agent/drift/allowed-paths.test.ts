@@ -42,7 +42,7 @@ describeReal("Ignored and allowed differences", () => {
       "recorded",
       "not reverted: ignored by a rule (ignore /data/sky of painter*)",
     ];
-    // The first round uses a dry run, and the second its cached result.
+    // The first round sends a dry run, and the second uses the cached result.
     for (const _ of ["first", "second"]) {
       const found = await findDifferences(stack.stack);
       expect(found.open).toBe(0);

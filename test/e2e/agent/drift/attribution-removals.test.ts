@@ -62,7 +62,7 @@ describeReal("Attribution of removals", () => {
     ]);
   });
 
-  test("a forged manager name is reported as recorded, an Update under our name is foreign, and drift and blame write nothing", async () => {
+  test("forged manager names are reported unchanged, an Update named lockstep is foreign, and drift and blame write nothing", async () => {
     const stack = await openWatched();
     const target = targetIn(stack.namespace, COLOURS);
     await admin().patch(target, { merge: { data: { sky: "dark" } } }, { as: "lockstep" });

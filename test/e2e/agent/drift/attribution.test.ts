@@ -55,14 +55,14 @@ describeReal("Attribution", () => {
     for (const stack of [watching, late]) {
       const { drift } = await stack.pass();
       expect(faultsIn(drift, records)).toEqual([]);
-      // Attributing nothing would also pass the check above.
+      // Most drift must be attributed, because attributing nothing would pass the check above.
       const counts = countsOf(drift);
       expect(counts.get("changed recorded")).toBeGreaterThan(counts.get("changed unknown") ?? 0);
       expect(counts.get("added recorded")).toBeGreaterThan(counts.get("added unknown") ?? 0);
       // Only a watch shows which manager removed a field.
       const removers = counts.get("removed recorded") ?? 0;
       expect(removers > 0).toBe(stack === watching);
-      // The same holds for a field that its writer now owns through an apply.
+      // Likewise, only a watch shows that an Apply changed or added a value.
       expect(drift.some(isRecordedApply)).toBe(stack === watching);
     }
   });
@@ -84,7 +84,7 @@ function isRecordedApply({ class: kind, operation, attribution }: DriftStatus): 
   return isValue && operation === "Apply" && attribution === "recorded";
 }
 
-/** Drifts by class and attribution: `changed recorded`. */
+/** Counts drift entries by class and attribution, with keys such as `changed recorded`. */
 function countsOf(drift: readonly DriftStatus[]): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (const { class: kind, attribution } of drift) {

@@ -63,7 +63,10 @@ const FORGERIES: readonly Forgery[] = [
     },
   }),
   ofMap("the whole map", { "f:data": {} }),
-  ofMap("the roots", { ".": {}, "f:metadata": { ".": {}, "f:labels": { ".": {} } } }),
+  ofMap("the object root, metadata and labels", {
+    ".": {},
+    "f:metadata": { ".": {}, "f:labels": { ".": {} } },
+  }),
   ofMap("all of our fields", {
     "f:data": { ".": {}, "f:one": {}, "f:two": {} },
     "f:metadata": { "f:labels": { "f:lockstep.dev/stack": {} } },

@@ -65,7 +65,7 @@ function isHeld(stack: TestStack): boolean {
   return logs?.phase === "ApplyingChanges" && ui?.phase === "DelayingChanges";
 }
 
-/** Makes the pending change early with kubectl, and changes, removes and adds one value. */
+/** Makes the pending change by hand with kubectl, and also edits a label and adds an annotation. */
 async function editAll(ui: Target): Promise<void> {
   const spec = { version: NEW, count: 3, config: { theme: null, mode: "dark" } };
   const patch = JSON.stringify({ spec });
@@ -88,7 +88,7 @@ async function editAndRevert(stack: TestStack, ui: Target): Promise<void> {
   expect(comparableText(await admin().get(ui))).toBe(comparableText(before));
 }
 
-describeReal("Protected while held", () => {
+describeReal("Drift on a held object", () => {
   test("foreign edits on a held object are reverted to the last applied state, not the pending one", async () => {
     const { stack, logs, ui } = await openHeld();
     await editAndRevert(stack, ui);

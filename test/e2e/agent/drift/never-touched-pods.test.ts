@@ -47,12 +47,12 @@ async function openScheduled(): Promise<{ readonly stack: TestStack; readonly ta
   return { stack, target };
 }
 
-describeReal("Never-touched fields of a Pod", () => {
+describeReal("Protected fields of a Pod", () => {
   test.each([
     { owner: "nobody", peer: undefined },
     { owner: "before-first-apply", peer: "peer" },
   ])(
-    "its node, token and debug container stay when its ownership was reset and $owner owns them",
+    "the node, token and debug container stay after a managedFields reset (owner: $owner)",
     async ({ owner, peer }) => {
       const { stack, target } = await openScheduled();
       const reset = { metadata: { managedFields: [{}] } };

@@ -92,12 +92,12 @@ function expectPreserved(field: ProtectedField, before: JsonObject, after: JsonO
   }
 }
 
-describeReal("Never-touched fields", () => {
+describeReal("Protected fields", () => {
   test.each([
     { objects: "ready objects", isNeverReady: false },
     { objects: "objects that never become ready", isNeverReady: true },
   ])(
-    "protected fields of $objects stay when a label beside them is reverted",
+    "protected fields of $objects stay when a foreign label is reverted",
     async ({ isNeverReady }) => {
       const stack = await openTestStack();
       const fields = ROWS.filter((row) => (row.isNeverReady === true) === isNeverReady);
@@ -117,7 +117,7 @@ describeReal("Never-touched fields", () => {
         await patchAsX(target, { metadata: { labels: { neighbour: "x" } } });
       }
       await untilSeen(stack, ...targets);
-      // A sync would wait for readiness.
+      // Objects that never become ready get one pass, because a sync would wait for readiness.
       const { drift } = isNeverReady ? await stack.pass() : await stack.sync();
 
       expect(drift.filter(isNeighbour).map(({ action }) => action)).toEqual(

@@ -26,7 +26,7 @@ const POD = {
 };
 
 describeReal("A resized Pod", () => {
-  test("a resize is attributed, and reported once if the server does not revert it", async () => {
+  test("an in-place resize is attributed, and its rejected revert is reported and not retried", async () => {
     const stack = await openTestStack();
     const target = { ...targetOf(POD), namespace: stack.namespace };
     await stack.commit(manifestFiles(POD));

@@ -41,7 +41,7 @@ async function paint(stack: TestStack, as: string, data: JsonObject): Promise<vo
   await admin().patch(targetIn(stack.namespace, SKY), { merge: { data } }, { as });
 }
 
-/** Requests a revert by annotation, and waits until the watch has it. */
+/** Requests a revert by annotation, and waits for the watch to deliver the change. */
 async function ask(stack: TestStack, what: string): Promise<void> {
   const target = targetIn(stack.namespace, SKY);
   await annotate(target, `${REVERT}=${what}`);
@@ -59,7 +59,7 @@ async function untilAnswered(stack: TestStack): Promise<JsonObject> {
 }
 
 describeReal("A revert on demand", () => {
-  test("under observe, it reverts everything once and then only observes again", async () => {
+  test("in observe mode, reverts all drift once and then only observes again", async () => {
     const stack = await openObserved();
     await stack.pass();
     await paint(stack, "anna", { day: "red", cloud: "white" });
@@ -88,7 +88,7 @@ describeReal("A revert on demand", () => {
     expect(textAt(await skyOf(stack), "data", "day")).toBe("red");
   });
 
-  test("it reverts only the named manager's changes", async () => {
+  test("reverts only the named manager's changes", async () => {
     const stack = await openTestStack();
     const web = deployment("web", { spec: { replicas: 1, minReadySeconds: 1 } });
     await stack.commit(manifestFiles(web));

@@ -75,35 +75,38 @@ describeReal("Fights over any kind", () => {
       SPECLESS,
       ({ what }) => what === "an added ConfigMap key" || what === "a removed label",
     ),
-  )("$what: the fight uses up its budget, slows down, is reported and ends", async (row) => {
-    const fixture = await openFight([row.manifest], { config: BUDGET });
-    const target = targetIn(fixture.stack.namespace, row.manifest);
-    const id = idIn(fixture.stack.namespace, row.manifest);
-    const counts: number[] = [];
-    for (let round = 0; round < 5; round += 1) {
-      const move = { as: "rival", patch: row.patch(round) };
-      counts.push((await changeAndReconcile(fixture, target, move)).writes.length);
-    }
-    expect(counts.map((count) => count > 0)).toEqual([true, true, true, false, false]);
-    // A removal leaves no entry in `managedFields`.
-    const isRemoval = row.what === "a removed label";
-    expect(briefFights(fixture.stack.stack.status.fights)).toEqual([
-      `${row.path} by ${isRemoval ? "" : "rival"}: 3, contested`,
-    ]);
-    expect(contestOf(fixture.stack.stack.status, id)).toMatch(
-      isRemoval ? /^an unknown field manager changed / : /^rival changed /,
-    );
+  )(
+    "$what: reverts use up the budget, are then rate-limited and reported, and the fight expires",
+    async (row) => {
+      const fixture = await openFight([row.manifest], { config: BUDGET });
+      const target = targetIn(fixture.stack.namespace, row.manifest);
+      const id = idIn(fixture.stack.namespace, row.manifest);
+      const counts: number[] = [];
+      for (let round = 0; round < 5; round += 1) {
+        const move = { as: "rival", patch: row.patch(round) };
+        counts.push((await changeAndReconcile(fixture, target, move)).writes.length);
+      }
+      expect(counts.map((count) => count > 0)).toEqual([true, true, true, false, false]);
+      // A removal leaves no entry in `managedFields`.
+      const isRemoval = row.what === "a removed label";
+      expect(briefFights(fixture.stack.stack.status.fights)).toEqual([
+        `${row.path} by ${isRemoval ? "" : "rival"}: 3, contested`,
+      ]);
+      expect(contestOf(fixture.stack.stack.status, id)).toMatch(
+        isRemoval ? /^an unknown field manager changed / : /^rival changed /,
+      );
 
-    fixture.clock.move(MINUTE_MS);
-    expect((await reconcile(fixture, target)).writes.length).toBeGreaterThan(0);
-    fixture.clock.move(10 * MINUTE_MS);
-    const over = await reconcile(fixture, target);
-    expect([over.writes, over.status.inSync, contestOf(over.status, id)]).toEqual([
-      [],
-      true,
-      undefined,
-    ]);
-  });
+      fixture.clock.move(MINUTE_MS);
+      expect((await reconcile(fixture, target)).writes.length).toBeGreaterThan(0);
+      fixture.clock.move(10 * MINUTE_MS);
+      const over = await reconcile(fixture, target);
+      expect([over.writes, over.status.inSync, contestOf(over.status, id)]).toEqual([
+        [],
+        true,
+        undefined,
+      ]);
+    },
+  );
 
   test("fights over same-named kinds of different groups are counted separately", async () => {
     const group = `w5-${Date.now().toString(36)}.test.lockstep.dev`;
@@ -139,7 +142,7 @@ describeReal("Fights over any kind", () => {
   });
 });
 
-/** A kind with the name of a core one. */
+/** A CRD whose kind is also named `Service`. */
 function serviceCrd(group: string): JsonObject {
   const names = {
     kind: "Service",

@@ -29,7 +29,9 @@ async function paint(
   return changeAndReconcile(fixture, target, { as: "painter", patch: { data: { sky: colour } } });
 }
 
-/** Waits until the state ConfigMap has the fight. It is written at most once a second. */
+/**
+ * Waits until the fight is stored in the state ConfigMap, which is written at most once a second.
+ */
 async function untilPersisted({ stack, clock }: FightFixture): Promise<void> {
   const { agentNamespace: namespace, name } = stack;
   const parent = { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };

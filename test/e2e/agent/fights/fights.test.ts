@@ -40,7 +40,7 @@ async function paint(sky: Sky, colour: string, as = "painter"): Promise<Round> {
   return changeAndReconcile(sky, sky.target, { as, patch: { data: { sky: colour } } });
 }
 
-/** Paints until the budget of five is spent. */
+/** Changes the colour five times, which uses up the revert budget. */
 async function spend(sky: Sky): Promise<void> {
   for (let round = 1; round <= 5; round += 1) {
     const { status, writes } = await paint(sky, `green-${round}`);
@@ -81,7 +81,7 @@ async function skyOf({ target }: Sky): Promise<string | undefined> {
   return textAt(await admin().get(target), "data", "sky");
 }
 
-/** Events of the object with that reason, as the server keeps them: `count message`. */
+/** The stored Events with this reason, each as `count message`. */
 async function eventsOf({ stack }: Sky, reason: string): Promise<readonly string[]> {
   const { namespace } = stack;
   const all = await admin().list({ apiVersion: "v1", kind: "Event", namespace });
@@ -109,7 +109,7 @@ describeReal("Fights", () => {
     expect(briefFights(over.status.fights)).toEqual(["/data/sky by painter: 9"]);
     expect((await paint(sky, "red")).writes).toEqual(ONE_WRITE);
 
-    for (const _ of ["the news", "its end"]) {
+    for (const _ of ["report of the fight", "report of its end"]) {
       await readReportBranch(stack);
       clock.move(5 * MINUTE_MS);
       await passes(stack, 2);

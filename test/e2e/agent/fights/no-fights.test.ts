@@ -20,7 +20,7 @@ const TUNED = [
   `ownership: { allow: [{ manager: ${TUNER}, paths: ['/metadata/annotations'] }] }`,
   "fights: { budget: 2 }",
 ];
-/** Twice the budget. */
+/** The number of foreign writes: twice the revert budget. */
 const WRITES = 4;
 
 const REWRITES: readonly {
@@ -30,7 +30,7 @@ const REWRITES: readonly {
   readonly stored: JsonObject;
 }[] = [
   {
-    what: "rewrites a value of ours in the same request",
+    what: "rewrites an applied value",
     data: { mode: "fast" },
     stored: { mode: "slow" },
   },
@@ -41,7 +41,10 @@ const REWRITES: readonly {
   },
 ];
 
-/** Writes annotations, with a pass after each, and checks that there is no fight and no write. */
+/**
+ * Writes annotations as the allowed manager, and checks that the agent reports no fight and writes
+ * nothing.
+ */
 async function tune(fixture: FightFixture, manifest: JsonObject): Promise<void> {
   const { namespace } = fixture.stack;
   const id = idIn(namespace, manifest);
@@ -77,7 +80,7 @@ describeReal("Not a fight", () => {
   );
 
   test.each(sampleRows(REWRITES, ({ data }) => "interval" in data))(
-    "a later webhook that $what on a foreign write causes no fight or loop",
+    "a webhook that is installed after the sync and $what causes no fight or loop",
     async ({ data, stored }) => {
       const manifest = settings("web", data);
       const fixture = await openFight([manifest], { config: TUNED });

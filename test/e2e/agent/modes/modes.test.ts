@@ -28,7 +28,7 @@ async function colourOf(stack: TestStack, object: JsonObject): Promise<string | 
   return textAt(await admin().get(targetIn(stack.namespace, object)), "data", "colour");
 }
 
-/** Runs `kubectl edit`, and waits until the watch has the change. */
+/** Runs `kubectl edit` with a sed expression, and waits for the watch to deliver the change. */
 async function edit(stack: TestStack, object: JsonObject, change: string): Promise<void> {
   const target = targetIn(stack.namespace, object);
   const { code, stderr } = await kubectl(

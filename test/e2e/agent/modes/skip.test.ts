@@ -59,7 +59,7 @@ describeReal("Skip", () => {
       `no changes are applied (label ${SKIP}, set by kubectl-label)`,
     ]);
     expect(notesOf(stack, "Drifted")).toContain("it differs from Git; it is skipped");
-    // The label and the annotation are no drift.
+    // The skip label and annotation are not drift.
     expect(status.drift.map(({ path, action }) => `${path} ${action}`)).toEqual([
       "/data/colour skipped",
     ]);
@@ -68,7 +68,7 @@ describeReal("Skip", () => {
     );
   });
 
-  test("the report and an Event name the manager that set the skip, and its end", async () => {
+  test("the report and an Event show which manager set the skip and when it expires", async () => {
     const stack = await openSky();
     await stack.pass();
     const until = inSeconds(3600);

@@ -23,7 +23,7 @@ async function colourOf({ namespace }: TestStack): Promise<string | undefined> {
 }
 
 describeReal("A suspended stack", () => {
-  test("the pass that reverts a hot-fix does not say in sync while its pods still run", async () => {
+  test("the pass that reverts a hot-fix is not in sync while the hot-fix's pods still run", async () => {
     const stack = await openTestStack();
     const web = targetIn(stack.namespace, deployment("web"));
     await stack.commit(manifestFiles(deployment("web")));
@@ -50,7 +50,10 @@ describeReal("A suspended stack", () => {
     await stack.until("the stack is in sync", ({ inSync }) => inSync);
     const person = await openTestStack({ like: stack });
     await suspendStack(person.stack, { reason: "freeze", until: "" });
-    await stack.until("it is seen", ({ suspended }) => suspended?.reason === "freeze");
+    await stack.until(
+      "the agent has seen the change",
+      ({ suspended }) => suspended?.reason === "freeze",
+    );
 
     const mark = await auditMark();
     const commit = await stack.commit(manifestFiles(GREY));

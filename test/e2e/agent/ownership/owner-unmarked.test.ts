@@ -32,7 +32,7 @@ interface Fixture {
   readonly target: Target;
 }
 
-/** Both have the object in Git, and the first one has applied it. */
+/** Opens two stacks with the same object in Git. The first stack has applied it. */
 async function openBoth(): Promise<Fixture> {
   const family = await makeFamily();
   const first = await openFirst(family);

@@ -11,7 +11,10 @@ import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-/** Names on both sides of ours, so that each role's entry stands in each position of the server's list. */
+/**
+ * Manager names that sort before and after `lockstep`. Permuting them puts each manager's entry at
+ * every position in `managedFields`.
+ */
 const NAMES = ["aaa", "bbb", "xxx", "zzz"] as const;
 
 function permutations<Item>(items: readonly Item[]): readonly (readonly Item[])[] {

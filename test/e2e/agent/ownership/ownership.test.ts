@@ -48,7 +48,10 @@ async function openSynced(
   return stack;
 }
 
-/** A volume with its mount by `kubectl patch`, a label by server-side apply, an annotation by `kubectl edit`. */
+/**
+ * Adds a mounted volume with `kubectl patch`, a label with server-side apply, and an annotation
+ * with `kubectl edit`.
+ */
 async function addThreeThings({ namespace, name }: Target): Promise<void> {
   const where = [`--namespace=${namespace}`];
   const pod = {

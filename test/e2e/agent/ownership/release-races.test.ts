@@ -102,7 +102,7 @@ describeReal("A second writer between two requests of a release", () => {
     },
   );
 
-  test("if one of our labels is already removed, the rest is still removed", async () => {
+  test("if one Lockstep label is removed concurrently, the release still completes", async () => {
     const { stack, target } = await openSky();
     const released = await releaseSky(stack, "beforePatch", async () =>
       admin().patch(target, { merge: { metadata: { labels: { [STACK]: null } } } }, { as: "anna" }),
@@ -111,7 +111,7 @@ describeReal("A second writer between two requests of a release", () => {
     expect(entriesOf(await admin().get(target))).not.toContain("lockstep Apply");
   });
 
-  test("an object that another stack takes meanwhile is left alone, and that stack is named", async () => {
+  test("an object that another stack takes over concurrently is left unchanged, and that stack is reported", async () => {
     const { stack, target } = await openSky();
     const { namespace } = stack;
     const labels = { [STACK]: "other", [PART_OF]: "applyset-other-v1" };
@@ -247,7 +247,7 @@ describeReal("Cleanup of the agent's namespace", () => {
   });
 });
 
-/** The controllers put one into each namespace. */
+/** The ConfigMap that Kubernetes creates in every namespace. */
 const CA = "kube-root-ca.crt";
 
 async function leasesOf(namespace: string): Promise<readonly unknown[]> {

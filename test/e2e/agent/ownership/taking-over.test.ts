@@ -26,9 +26,9 @@ const DB = {
 const WEB = deployment("web", { metadata: TEAM });
 const SERVICE = service("web");
 const SKY = settings("sky", { colour: "blue", cloud: "white" });
-/** In the order of the status. */
+/** The manifests in Git, in the order in which the status lists them. */
 const GIT = [SKY, WEB, SERVICE, DB];
-/** As the tool installed it: Git has dropped `old` since. */
+/** The manifests that the earlier tool installed. Git has since dropped the key `old`. */
 const INSTALLED = [WEB, DB, SERVICE, settings("sky", { colour: "blue", cloud: "white", old: "x" })];
 
 /** The uids of pods, ReplicaSets and revisions, which a restart would change. */
@@ -126,7 +126,7 @@ describeReal("Taking over", () => {
     expect(await running(namespace)).not.toEqual(before);
   });
 
-  test("another agent is named, with the command that stops it, while its marks keep returning", async () => {
+  test("another GitOps agent that still writes the object is reported, with the command that suspends it", async () => {
     const namespace = await freshNamespace();
     const flux = EARLIER_TOOLS.find(({ manager }) => manager === "kustomize-controller");
     await flux?.install(namespace, SKY);

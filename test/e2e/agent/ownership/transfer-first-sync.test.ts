@@ -54,7 +54,7 @@ describeReal("The first sync of a manually created object", () => {
           },
         },
         {
-          how: "our own name, by update",
+          how: "an Update named lockstep",
           make: async (body: JsonObject, where: string) => {
             const [, namespace = ""] = where.split("=");
             await admin().create(

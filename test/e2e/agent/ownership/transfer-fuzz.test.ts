@@ -27,12 +27,12 @@ import { GROUP, groupSeeds } from "../../../support/transfer/fuzz-seeds.ts";
 
 const CONCURRENCY = 8;
 /**
- * Allows for races and for reset `managedFields`, which need an extra pass while the server records
- * ownership again.
+ * The most passes needed to converge. Races need extra passes, and so does a `managedFields` reset,
+ * after which the server must record ownership again.
  */
 const PASSES_MAX = 4;
 
-describeReal("the transfer, from every starting state", () => {
+describeReal("Ownership transfer from random starting states", () => {
   test.concurrent.for(groupSeeds())(
     "exactly the dropped fields are removed from random starting states (seeds %j)",
     { timeout: 240_000 },
@@ -102,10 +102,9 @@ async function runCases(
 }
 
 /**
- * Ownership cannot be transferred while `managedFields` is empty: it was reset or a proxy hides it,
- * and writing it would erase all other entries. The first apply makes the server record
- * `before-first-apply`, from which the next pass removes what Git dropped.
- *
+ * Whether `managedFields` is empty. Ownership cannot be transferred then: the list was reset or a
+ * proxy hides it, and writing it would erase all other entries. The first apply makes the server
+ * record `before-first-apply`, from which the next pass removes what Git dropped.
  * @see
  * https://github.com/kubernetes/kubernetes/blob/v1.34.0/staging/src/k8s.io/apimachinery/pkg/util/managedfields/internal/skipnonapplied.go
  */
@@ -114,8 +113,8 @@ function hasNoOwnership(before: JsonObject): boolean {
 }
 
 /**
- * One pass must remove what Git drops, unless a concurrent write, such as the autoscaler
- * controller's, causes a 409.
+ * Runs one pass, and returns a failure for each dropped field that remains. Skips objects whose
+ * write conflicted (409), for example with the autoscaler controller.
  */
 async function dropInOnePass(
   stack: TestStack,

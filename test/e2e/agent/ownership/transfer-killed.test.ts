@@ -13,8 +13,8 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 const FIRST = settings("a", { one: "1", two: "2" });
 const CONFIG = ["ownership: { allow: [{ manager: keeper }] }"];
 
-/** The points at which the agent is killed. With `calm`, it survives. */
-const MOMENTS = ["calm", "beforePatch", "afterPatch", "beforeApply", "afterApply"] as const;
+/** The points at which the agent is killed. `never` is the control case. */
+const MOMENTS = ["never", "beforePatch", "afterPatch", "beforeApply", "afterApply"] as const;
 
 /** A foreign change, and the manifest in Git afterwards. */
 interface Scenario {
@@ -38,7 +38,7 @@ const SCENARIOS: readonly Scenario[] = [
     data: { one: "1", kept: "yes" },
   },
   {
-    what: "an addition over an emptied list of owners",
+    what: "an addition after a managedFields reset",
     deed: async (target) => {
       await updateAs("anna", target, { metadata: { managedFields: [{}] } });
       await updateAs("anna", target, { data: { extra: "1" } });
@@ -70,7 +70,7 @@ async function endOf(scenario: Scenario, moment: (typeof MOMENTS)[number]): Prom
   await scenario.deed(target);
   await first.commit(manifestFiles(scenario.git));
   await first.stop();
-  if (moment !== "calm") await dieAt(moment, first);
+  if (moment !== "never") await dieAt(moment, first);
   const next = await openTestStack({ like: first, config: CONFIG });
   expect((await next.sync()).inSync).toBe(true);
   await untilSeen(next, target);

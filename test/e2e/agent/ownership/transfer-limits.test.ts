@@ -18,10 +18,12 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 const MANAGERS = suiteSize({ sample: 100, soak: 1_000 });
 const BIG_BYTES = 900_000;
-/** The server is slow to update an object with a thousand field managers. */
+/**
+ * A long timeout, because the server is slow to update an object with a thousand field managers.
+ */
 const SYNC_TIMEOUT_MS = 100_000;
 
-/** A stack that has applied a ConfigMap with `one` and `two` and more data. */
+/** Opens a stack that has applied a ConfigMap with the keys `one` and `two`, plus `data`. */
 async function openWith(data: JsonObject = {}): Promise<{ stack: TestStack; target: Target }> {
   const stack = await openTestStack();
   const a = settings("a", { one: "1", two: "2", ...data });
@@ -103,7 +105,7 @@ const ODD_ENTRIES: readonly {
   },
 ];
 
-describeReal("Ownership at its limits", () => {
+describeReal("Ownership transfer in extreme cases", () => {
   test("a dropped field with many co-owners is removed, with each of their additions", async () => {
     const { stack, target } = await openWith();
     const names = Array.from({ length: MANAGERS }, (_, index) => `m-${index}`);

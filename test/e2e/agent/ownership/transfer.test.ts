@@ -108,7 +108,7 @@ describeReal("Starting states of ownership", () => {
     expect(valueAt(after, "metadata", "annotations", "by-annotate")).toBeUndefined();
   });
 
-  test("fields in the server's merged entry of old managers are attributed as unknown, and reverted only by a path rule", async () => {
+  test("fields in the server's ancient-changes entry are attributed as unknown, and reverted only by a path rule", async () => {
     const config = ["ownership: { allow: [{ manager: many-1 }], revert: [/data/m2] }"];
     const stack = await openTestStack({ config });
     const a = settings("a", { keep: "1" });
@@ -140,7 +140,7 @@ describeReal("Starting states of ownership", () => {
     );
   });
 
-  test("a peer that applied the whole object is reported as a co-owner, and keeps no dropped field", async () => {
+  test("a manager that applied the whole object is reported as a co-owner, and dropped fields are still removed", async () => {
     const stack = await openTestStack();
     const a = settings("a", { one: "1", two: "2" });
     const target = targetIn(stack.namespace, a);

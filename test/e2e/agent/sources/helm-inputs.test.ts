@@ -114,7 +114,7 @@ describeReal("a chart that generates values", () => {
     expect(await stateOf(stack)).toEqual(installed);
   });
 
-  test("changed values reach the Secret and its pods, are no drift, and keep the password", async () => {
+  test("changed values update the Secret and restart its pods, cause no drift, and keep the password", async () => {
     const { stack, installed } = await install();
     const config = ["helm: { values: { level: debug, hasUrl: true } }", "secrets: { window: 0s }"];
     const changed = await openTestStack({ like: stack, config });

@@ -71,7 +71,8 @@ describeReal("A push webhook", () => {
       await sendHook(port, { body: "{}", headers: gitlabHeaders("guessed") }),
     ];
     expect(answers.map(({ status }) => status)).toEqual([202, 401]);
-    // A fetch for either of those would have preceded this one.
+    // A valid request follows. A fetch triggered by the earlier requests would arrive before its
+    // fetch.
     await sendHook(port, { body: "{}", headers: gitlabHeaders(SECRET) });
     await eventually("the repository is fetched", () => asked() > before);
     expect(asked()).toBe(before + 1);

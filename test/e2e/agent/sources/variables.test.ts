@@ -117,7 +117,7 @@ describeReal("variables", () => {
     expect(JSON.stringify([status, stack.logged])).not.toContain("classified");
   });
 
-  test("a process that rendered before another one stored the digest key adopts that key", async () => {
+  test("a process that rendered before another process stored the digest key switches to the stored key", async () => {
     const late = await openTestStack({ config: FROM });
     await put(late, "vars", {});
     await admin().create({
@@ -135,7 +135,7 @@ describeReal("variables", () => {
     expect(await admin().get(targetIn(late.namespace, ADDRESS))).toEqual(applied);
   });
 
-  test("an object that Flux filled in is taken over only with its variables, and a script is applied as it is", async () => {
+  test("an object with Flux-substituted variables is taken over only once they are set, and a shell script is applied unchanged", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const labels = { "kustomize.toolkit.fluxcd.io/name": "app" };
