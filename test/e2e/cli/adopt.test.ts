@@ -90,5 +90,12 @@ describeReal("lockstep adopt", () => {
       `  edited: ${FILE}:7: ${id} /data/colour`,
     ]);
     expect(await readWorkTreeFile()).toBe(TEXT.replace('"blue"', '"grey"'));
+
+    await workspace.commit({ [FILE]: await readWorkTreeFile() });
+    expect((await run("sync")).code).toBe(0);
+    expect(await run("adopt", "--folder", "tree")).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining("nothing to adopt"),
+    });
   });
 });

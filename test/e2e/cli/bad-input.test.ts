@@ -63,7 +63,7 @@ describeReal("Bad input", () => {
     await workspace.reset(good);
   });
 
-  test("an unknown kind: exit code 1, the object is held with advice, and the rest is applied", async () => {
+  test("an unknown kind: exit code 1, the object is held with advice, the rest is applied, and a rollback recovers", async () => {
     const unknown = { apiVersion: "example.com/v1", kind: "Widget", metadata: { name: "w" } };
     await workspace.commit({ ...NEXT, ...manifestFiles(unknown) }, good);
     const { code, stdout } = await run("sync");
@@ -73,6 +73,9 @@ describeReal("Bad input", () => {
     expect(blockers).toMatchObject([{ reason: "NotServed" }]);
     expect(textAt(blockers[0] ?? null, "have")).toContain("install its CRD");
     expect(await sky()).toBe("grey");
+    await workspace.reset(good);
+    expect(await run("sync")).toMatchObject({ code: 0 });
+    expect(await sky()).toBe("blue");
   });
 });
 

@@ -78,10 +78,14 @@ describeReal("The commands on a cluster", () => {
       expect(summaryOf(await run("sync --output json"))).toMatchObject(IN_SYNC);
       expect(await writtenSince(mark)).toEqual(written);
     }
+    expect(await run("plan")).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining("5 unchanged; nothing was written"),
+    });
   });
 
-  test("with --output json, `plan` and `status` print one valid document", async () => {
-    for (const command of ["plan", "status"]) {
+  test("with --output json, `sync --one-pass`, `plan` and `status` print one valid document", async () => {
+    for (const command of ["sync --one-pass", "plan", "status"]) {
       expect(summaryOf(await run(`${command} --output json`))).toMatchObject(IN_SYNC);
     }
   });

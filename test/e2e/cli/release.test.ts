@@ -162,6 +162,10 @@ describeReal("lockstep release", () => {
       (await admin().find(stateConfigMapOf(workspace))) === undefined ? true : undefined,
     );
 
+    expect(await run("release", "shop")).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("unknown stack shop"),
+    });
     await workspace.configure();
     expect((await run("sync")).code).toBe(0);
     expect(marksOf(await live(WEB))).toHaveLength(3);

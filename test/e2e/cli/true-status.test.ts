@@ -12,6 +12,7 @@ import { kubectl } from "../../support/kubectl/kubectl.ts";
 import {
   deployment,
   manifestFiles,
+  service,
   settings,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
@@ -113,7 +114,7 @@ describeReal("status is either current or marked as stale", () => {
     ).toBeUndefined();
   });
 
-  test("`suspend` is refused on a cluster that never had the stack, and names the context", async () => {
+  test("`suspend` is refused until the cluster has the stack, and `suspend` and `sync` name the context", async () => {
     const workspace = await openFixture();
     await workspace.commit(manifestFiles(settings("a", {})));
     const kubeconfig = JSON.parse(await readFile(workspace.user.kubeconfig, "utf8"));
@@ -126,6 +127,28 @@ describeReal("status is either current or marked as stale", () => {
     expect(stderr).toMatch(/^using context staging \(https:[^]*\(no-such-stack\)/m);
     const namespace = { apiVersion: "v1", kind: "Namespace", name: workspace.agentNamespace };
     expect(await admin().find(namespace)).toBeUndefined();
+
+    expect((await workspace.run("sync")).stderr).toContain("using context staging");
+    const suspended = await workspace.run("suspend shop -o json");
+    expect(JSON.parse(suspended.stdout)).toEqual({
+      name: "shop",
+      suspended: { reason: "", until: "" },
+    });
+    expect((await workspace.run("status")).stdout).toContain("shop: suspended until resumed");
+  });
+
+  test("in a pipe, `plan` and `sync` print warnings about manifests as text", async () => {
+    const workspace = await openFixture();
+    // The API server warns about the leading zero.
+    const spec = { externalIPs: ["010.0.0.1"] };
+    await workspace.commit(
+      manifestFiles({ ...WEB, status: { replicas: 1 } }, service("web", spec)),
+    );
+    for (const command of ["plan", "sync"]) {
+      const { stdout, stderr } = await workspace.run(command);
+      expect(stdout).toMatch(/warning: .*status/);
+      expect(stderr).not.toContain('"level":"warn"');
+    }
   });
 
   test.each(suiteSize({ sample: SOURCES.slice(1), soak: SOURCES }))(

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { configMapText, openFakeStack } from "../../support/agent/fake-stack.ts";
 import { openSyncedStack, runFakeCommand } from "../../support/cli/fake-command.ts";
+import { runInProcess } from "../../support/cli/run-in-process.ts";
 
 const FILES = { "sky.yaml": configMapText("sky", "blue") };
 const COMMIT = "1".repeat(40);
@@ -44,6 +45,14 @@ test.each([
     code: 2,
     stdout: "",
     stderr: expect.stringContaining(message),
+  });
+});
+
+test.each(["release", "consumers"])("`%s` without an argument exits with 2", async (command) => {
+  expect(await runInProcess([command], { folder: "." })).toEqual({
+    code: 2,
+    stdout: "",
+    stderr: expect.stringContaining(`${command} is missing the argument`),
   });
 });
 

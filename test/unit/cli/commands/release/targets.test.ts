@@ -49,3 +49,10 @@ test("an unmanaged object needs no release", async () => {
     stdout: expect.stringContaining("not managed by Lockstep"),
   });
 });
+
+test("an empty argument exits with 2 and writes nothing", async () => {
+  const fake = await openSyncedStack(FILES);
+  // The trailing space produces the empty argument.
+  expect(await runFakeCommand(fake, "release ")).toMatchObject({ code: 2, stdout: "" });
+  expect(fake.cluster.writes()).toEqual([]);
+});
