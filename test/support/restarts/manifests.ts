@@ -2,7 +2,7 @@ import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { WATCHED } from "../plan/restart-fixture.ts";
 import type { ScenarioSource, ScenarioState, ScenarioWorkload } from "./scenario.ts";
 
-/** The manifests of Git for a state. */
+/** The manifests that Git holds in this state. */
 export function gitManifests({ sources, workloads }: ScenarioState): readonly JsonObject[] {
   const ofGit = [...sources.values()].filter(({ isInGit }) => isInGit);
   return [
@@ -30,7 +30,10 @@ export function sourceObject({
   };
 }
 
-/** The content number determines the value and the key. Some ConfigMaps use `binaryData`. */
+/**
+ * The data fields for a content number, which determines the key and the value. Some ConfigMaps use
+ * `binaryData`.
+ */
 export function contentOf(kind: ScenarioSource["kind"], content: number): JsonObject {
   const key = `key-${content % 2}`;
   const text = `value ${content}`;

@@ -15,8 +15,8 @@ const BURSTS = 6;
 const EVENTS_MAX = 4;
 
 /**
- * The group's number seeds the agent's actions. Each sequence's own seed determines everything
- * else.
+ * Generates a scenario with one independent sequence of events per seed. The group number seeds the
+ * agent's actions.
  */
 export function drawScenario(group: number, seeds: readonly number[]): Scenario {
   const dice = seededRandom(1_000_000 + group);
@@ -32,13 +32,17 @@ export function drawScenario(group: number, seeds: readonly number[]): Scenario 
     bursts: acts.map((act, index): Burst => {
       return { act, events: sequences.flatMap(({ bursts }) => bursts[index] ?? []) };
     }),
+    // Every fifth group runs with `secrets.watch: all`.
     isWatchingAll: group % 5 === 4,
     isRunning: isAlone,
     rollAtOnce,
   };
 }
 
-/** In some groups the agent's loop runs throughout. Their sequences have one event per burst. */
+/**
+ * Whether the agent's loop runs throughout in this group. If so, each sequence has one event per
+ * burst.
+ */
 function isRunning(group: number): boolean {
   return group % 4 === 3;
 }
@@ -148,8 +152,8 @@ const OF_SOURCES = [
 const OF_WORKLOADS = ["image", "image", "annotate", "use", "roll", "lose", "reset"] as const;
 
 /**
- * Avoids cases that the rules leave open. An unlabelled source is never deleted, because the effect
- * of its return depends on whether the agent saw the deletion.
+ * Generates an event for a source, avoiding cases that the rules leave open. An unlabelled source
+ * is never deleted, because the effect of its return depends on whether the agent saw the deletion.
  */
 function drawOfSource(
   dice: Random,
@@ -196,7 +200,7 @@ function drawOfPresent(
   }
 }
 
-/** Usually a new content, and sometimes the initial one again. */
+/** Generates a content number: usually a new one, and sometimes the initial one again. */
 function drawContent(dice: Random, present: number | undefined): number {
   const fresh = 1 + dice.int(1_000_000);
   return present !== 0 && dice.chance(0.3) ? 0 : fresh;

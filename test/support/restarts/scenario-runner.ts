@@ -26,7 +26,7 @@ import { type Expected, expectAfter, expectStart } from "./template-model.ts";
 
 const QUIET_MS = 60_000;
 
-/** A content that no scenario generates. */
+/** The content number that drift writes. No scenario generates it. */
 const FOREIGN_CONTENT = 2_000_000;
 
 interface Run {
@@ -120,7 +120,7 @@ async function settle(run: Run): Promise<void> {
     await eventually("the watches have caught up", async () => hasCaughtUp(stack));
   }
   try {
-    await eventually("it is quiet", async () => isQuiet(stack), { timeoutMs: QUIET_MS });
+    await eventually("passes write nothing", async () => isQuiet(stack), { timeoutMs: QUIET_MS });
   } catch (error) {
     const { objects, refusals } = stack.stack.status;
     const open = objects.filter(({ phase }) => phase !== "Ready");
@@ -131,7 +131,7 @@ async function settle(run: Run): Promise<void> {
 /** Waits for the running loop to converge, without extra passes. */
 async function untilInSync({ stack }: Run): Promise<void> {
   await eventually(
-    "the loop has done it",
+    "the loop has converged",
     async () => isAtRest(stack.stack.status) && (await hasCaughtUp(stack)),
     { timeoutMs: QUIET_MS },
   );

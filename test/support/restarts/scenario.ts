@@ -7,7 +7,7 @@ export interface ScenarioSource {
   readonly content: number | undefined;
   /** Whether it has the label that enables restarts. */
   readonly isLabelled: boolean;
-  /** How often its metadata was edited. */
+  /** A counter in an annotation, which each metadata edit increments. */
   readonly note: number;
 }
 
@@ -25,7 +25,7 @@ export interface ScenarioWorkload {
   readonly uses: readonly ScenarioUse[];
   /** The image tag, which is part of the pod template. */
   readonly tag: number;
-  /** An annotation of the workload, outside the pod template. */
+  /** A counter in an annotation outside the pod template. */
   readonly note: number;
 }
 
@@ -40,7 +40,7 @@ export type ScenarioEvent =
   | { readonly what: "content" | "recreate"; readonly name: string; readonly content: number }
   | { readonly what: "metadata" | "delete"; readonly name: string }
   | { readonly what: "label"; readonly name: string; readonly isLabelled: boolean }
-  /** Git changes the pod template, or the workload alone. */
+  /** Git changes the image, or an annotation outside the pod template. */
   | { readonly what: "image" | "annotate"; readonly name: string }
   /** Git changes what the pods use. */
   | { readonly what: "use"; readonly name: string; readonly uses: readonly ScenarioUse[] }
@@ -54,7 +54,10 @@ export type AgentAction =
   | "nothing"
   /** The agent is down during the events, and a new process starts afterwards. */
   | "restart"
-  /** Adds a newer key, removes the older keys, or deletes all keys. */
+  /**
+   * `rotate` adds a newer digest key, `forget` removes the older keys, and `lose-keys` deletes all
+   * keys.
+   */
   | "rotate"
   | "forget"
   | "lose-keys";
@@ -107,7 +110,7 @@ export function isOfGit({ sources }: ScenarioState, { what, name }: ScenarioEven
   return what === "image" || what === "annotate" || what === "use";
 }
 
-/** An event as one line for people: `content s17-b 4`. */
+/** Formats an event for the trace: `content s17-b 4`. */
 export function briefEvent(event: ScenarioEvent): string {
   const { what, name } = event;
   if ("content" in event) return `${what} ${name} ${event.content}`;

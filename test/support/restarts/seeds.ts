@@ -2,7 +2,10 @@ import { suiteSize } from "../runner/soak.ts";
 
 /** The number of sequences that share a stack. Stacks run concurrently. */
 const GROUP = 5;
-/** The sample has one stack whose loop runs throughout, and one that runs single passes and watches all Secrets. */
+/**
+ * The default seeds. The short range has one stack whose loop runs throughout, and one that runs
+ * single passes and watches all Secrets.
+ */
 const DEFAULT_RANGE = suiteSize({ sample: "115-124", soak: "30-129" });
 
 /**

@@ -39,10 +39,10 @@ export function expectStart(scenario: Scenario): Expected {
 }
 
 /**
- * Models the documented rules. A content change of a watched source makes one new pod template,
- * shared with any template change from Git. The first observation, a metadata change, an identical
- * recreation, an unknown key, a label change and a deletion make none. An optional source makes one
- * when it appears.
+ * The expected state after a burst, by the documented rules. A content change of a watched source
+ * causes one new pod template, shared with any template change from Git. So does the creation of an
+ * optional source. The first observation, a metadata or label change, an identical recreation, an
+ * unknown key and a deletion cause none.
  */
 export function expectAfter(
   before: Expected,
@@ -118,7 +118,7 @@ function isOther(last: Baseline | undefined, content: number, keys: readonly num
   return keys.includes(last.key) && last.content !== content;
 }
 
-/** Key numbers are never reused, even after all keys were lost. */
+/** The digest keys after an action. Key numbers are never reused, even after all keys were lost. */
 function changeKeys(keys: readonly number[], act: AgentAction): readonly number[] {
   const newest = keys.at(-1) ?? 0;
   if (act === "rotate") return [...keys, newest + 1];

@@ -1,7 +1,7 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { Target } from "../cluster/kube-client.ts";
 
-/** The API versions at which the test CRDs of the Elastic kinds serve. */
+/** The API versions that the test CRDs of the Elastic kinds serve. */
 const API_VERSIONS = {
   Elasticsearch: "elasticsearch.k8s.elastic.co/v1",
   Kibana: "kibana.k8s.elastic.co/v1",
@@ -19,17 +19,17 @@ const API_VERSIONS = {
 
 type ElasticKind = keyof typeof API_VERSIONS;
 
-/** Where an object of an Elastic kind is, for a test's own requests. */
+/** The address of an Elastic object, for the test's own requests. */
 export function elasticTarget(kind: ElasticKind, namespace: string, name: string): Target {
   return { apiVersion: API_VERSIONS[kind], kind, namespace, name };
 }
 
-/** Its id as the status and the graph show it. */
+/** The id of an Elastic object, as the status and the graph show it. */
 export function elasticId(kind: ElasticKind, namespace: string, name: string): string {
   return `${kind}.${API_VERSIONS[kind].split("/")[0] ?? ""}/${namespace}/${name}`;
 }
 
-/** An object of an Elastic kind as a manifest; more metadata than the name is added to it. */
+/** The manifest of an Elastic object. */
 export function elasticObject(
   kind: ElasticKind,
   metadata: { readonly name: string } & JsonObject,

@@ -13,7 +13,9 @@ export async function rollOut(target: Target, changed: ElasticStatus = {}): Prom
   await setElasticStatus(admin(), target, { ...elasticProgress(live, true), ...changed });
 }
 
-/** Passes until the stack is in sync, while the operator rolls out whatever of these objects is there. */
+/**
+ * Runs passes until the stack is in sync, and rolls out each target that exists after each pass.
+ */
 export async function rollOutAll(stack: TestStack, targets: readonly Target[]): Promise<void> {
   await eventually("the stack is in sync", async () => {
     const status = await stack.pass();

@@ -36,16 +36,18 @@ export interface ElasticStack {
   readonly es: Target;
   readonly kibana: Target;
   readonly apm: Target;
-  /** Whether the tip's change of this tier was applied. */
+  /** Whether this tier is applied at the latest commit. */
   isApplied(tier: Tier): boolean;
-  /** Passes until it is. */
+  /** Runs passes until this tier is applied at the latest commit. */
   untilApplied(tier: Tier): Promise<void>;
-  /** Passes until Kibana is held by exactly one gate, for this reason; returns it as a line. */
+  /**
+   * Runs passes until Kibana's blockers, joined into one line, pass the check. Returns that line.
+   */
   untilKibanaHeld(what: string, check: (line: string) => boolean): Promise<string>;
   running(tier: Tier): readonly string[];
 }
 
-/** All three tiers in sync at the old version. */
+/** Opens a stack with all three tiers in sync at the old version. */
 export async function openElasticStack(): Promise<ElasticStack> {
   const stack = await openTestStack();
   await stack.commit(elasticFiles(OLD));
@@ -54,7 +56,7 @@ export async function openElasticStack(): Promise<ElasticStack> {
   return scene;
 }
 
-/** The same helpers for another agent of the same stack. */
+/** Wraps an open stack with the helpers for the three tiers. */
 export function viewElasticStack(stack: TestStack): ElasticStack {
   function idOf(tier: Tier): string {
     return elasticId(tier, stack.namespace, NAMES[tier]);

@@ -17,21 +17,21 @@ import { briefVerdict } from "./rollout-builders.ts";
 
 /** The spec of a pod with one container. */
 export const ONE_POD: JsonObject = { containers: [{ name: "a", image: "a:1.0.0" }] };
-/** The same for a Job. */
+/** The spec of a Job's pod with one container. */
 export const ONE_OFF: JsonObject = { restartPolicy: "Never", ...ONE_POD };
 
 /** A namespace on the real cluster, with helpers to create objects and assess their health. */
 export interface HealthFixture {
   readonly namespace: string;
   readonly suffix: string;
-  /** Base64 of something that looks like a CA to the API server. */
+  /** A base64 CA bundle that the API server accepts. */
   readonly bundle: string;
   object(apiVersion: string, kind: string, spec: JsonObject): JsonObject;
   claim(name: string, spec: JsonObject): JsonObject;
   autoscaler(target: string): JsonObject;
   job(name: string, spec: JsonObject, pod?: JsonObject): JsonObject;
   webhook(): JsonObject;
-  /** The objects are deleted when the test ends. */
+  /** Creates the objects, and deletes them when the test ends. */
   create(...objects: readonly JsonObject[]): Promise<void>;
   judge(object: JsonObject): Promise<string>;
   untilVerdict(object: JsonObject, verdict: string): Promise<void>;
@@ -138,7 +138,7 @@ async function clusterCa(): Promise<string> {
   return Buffer.from(textAt(ca, "data", "ca.crt") ?? "").toString("base64");
 }
 
-/** A CRD of kind `Thing` under a plural of its own. */
+/** A CRD of kind `Thing` with the given plural. */
 export function definition(group: string, plural: string): JsonObject {
   const schema = { openAPIV3Schema: { type: "object" } };
   return {

@@ -9,7 +9,7 @@ export interface HealthState {
   readonly kind: string;
   readonly label: string;
   readonly title: string;
-  /** At generation 2. */
+  /** The live object, at generation 2. */
   readonly object: JsonObject;
 }
 
@@ -34,6 +34,7 @@ export function readStateFolder(folder: string): readonly HealthState[] {
     .flatMap((file) => readStates(`${folder}/${file.slice(0, -".txt".length)}`));
 }
 
+/** Parses `verdict | conditions as Type=Status:Reason | status fields | object fields`. */
 export function parseState(kind: string, line: string): HealthState {
   const [label = "", written = "", fields = "", rest = ""] = line
     .split("|")
@@ -54,7 +55,7 @@ function joinFields(...fields: readonly string[]): string {
   return fields.filter((each) => each !== "").join(", ");
 }
 
-/** The label that Lockstep gives the state. */
+/** Lockstep's verdict on the state: `ready`, `waiting` or `failed`. */
 export function assessState({ object }: HealthState): string {
   const { kind } = assessHealth(readingOf(object));
   return kind === "ok" ? "ready" : kind;

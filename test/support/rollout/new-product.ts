@@ -12,18 +12,20 @@ import { elasticObject, elasticTarget } from "./elastic-objects.ts";
  */
 export interface NewProduct {
   readonly files: Files;
-  /** API group of its kinds. */
+  /** The API group of its custom kinds. */
   readonly group: string;
   readonly namespace: string;
   readonly database: Target;
-  /** Comes after the database, at its version. */
+  /** Has a lockstep edge to the database. */
   readonly app: Target;
   readonly es: Target;
   /** Refers to Elasticsearch. */
   readonly kibana: Target;
 }
 
-/** Uses a unique group and namespace. The CRDs are deleted when the test ends. */
+/**
+ * Builds a product with a unique API group and namespace. Its CRDs are deleted when the test ends.
+ */
 export function makeNewProduct(version: string): NewProduct {
   const suffix = randomBytes(4).toString("hex");
   const group = `p${suffix}.test.lockstep.dev`;
@@ -66,7 +68,7 @@ function crdTarget(name: string): Target {
   return { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition", name };
 }
 
-/** `spec.version` is wanted, `status.version` runs. */
+/** A CRD with the desired version in `spec.version` and the running one in `status.version`. */
 function crd(group: string, names: { readonly kind: string; readonly plural: string }): JsonObject {
   const { apiVersion, kind, name } = crdTarget(`${names.plural}.${group}`);
   const open = { type: "object", "x-kubernetes-preserve-unknown-fields": true };

@@ -7,10 +7,13 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import type { ControllerFixture } from "../embedded/controller-fixture.ts";
 
-/** The pod that such a test is about. */
+/** The address of the pod under test. */
 export const ONE = { apiVersion: "v1", kind: "Pod", name: "one" };
 
-/** `Running ready main=running` or `Pending main=ErrImagePull r2`. */
+/**
+ * Formats the pod's state: `Running ready main=running`, or `Pending main=ErrImagePull r2` after
+ * two restarts.
+ */
 export function briefPod(context: ControllerFixture): string {
   const live = context.get(ONE);
   if (live === undefined) return "gone";
@@ -35,7 +38,7 @@ export function briefPod(context: ControllerFixture): string {
   ].join(" ");
 }
 
-/** Another image for its one container, in place. */
+/** Changes the image of the pod's only container in place. */
 export function setImage(context: ControllerFixture, image: string): void {
   const [live] = listAt(context.get(ONE), "spec", "containers").filter(isJsonObject);
   context.patch(ONE, { spec: { containers: [{ ...live, image }] } });

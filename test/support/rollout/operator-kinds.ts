@@ -28,6 +28,7 @@ export async function findLive(
   return found.filter((each) => each !== undefined);
 }
 
+/** Writes a status as the operator. `state` is in the format of `parseState`. */
 export async function writeStatus(
   stack: TestStack,
   target: JsonObject,
@@ -41,7 +42,10 @@ export async function writeStatus(
   );
 }
 
-/** The CRD stays, because other tests may use the kind at the same time. */
+/**
+ * Installs a CRD with this status schema, and waits until it is served. It is never deleted,
+ * because concurrent tests may use the kind.
+ */
 export async function serve(key: string, status: JsonObject): Promise<void> {
   const { kind, group } = parseKind(key);
   const plural = `${kind.toLowerCase()}${kind.endsWith("s") ? "es" : "s"}`;

@@ -23,7 +23,7 @@ export function readingOf(object: JsonObject, rest: Partial<RolloutStatus> = {})
   };
 }
 
-/** A live object: `Kind[.group]/[namespace/]name`, generation 2, and the given members as YAML. */
+/** A live object at generation 2, from its id and its other fields as YAML. */
 export function liveObject(text: string, members = "{}"): JsonObject {
   const { group, kind, namespace, name } = idFrom(text);
   const metadata: JsonObject = { name, namespace, uid: `uid-${name}`, generation: 2 };
@@ -46,16 +46,16 @@ export function shapeOf(version: string): JsonObject {
 
 export interface WrittenPod {
   readonly version: string;
-  /** `new` unless said: the revision of the present template. */
+  /** The pod's template revision. Defaults to `new`, the current template. */
   readonly revision?: "new" | "old";
   readonly isTerminating?: boolean;
-  /** Members of `status`, as YAML. */
+  /** Fields of `status`, as YAML. */
   readonly status?: string;
 }
 
 /**
- * A workload of three replicas at generation 2, observed and with healthy counts, that declares `version`, with the given
- * pods. `members` override.
+ * The rollout status of a workload that declares `version`: three replicas, generation 2 observed,
+ * healthy counts and the given pods. `spec` and `status` override fields, as YAML.
  */
 export function workload(
   kind: "Deployment" | "StatefulSet" | "DaemonSet",
@@ -189,7 +189,10 @@ export function briefVerdict(verdict: Verdict): string {
   }
 }
 
-/** A finding on one line: `open`, or `VersionBehind, wants 9.1.0, has 8.19.2`; overrides as `allowed: …`. */
+/**
+ * A gate result on one line: `open`, or `VersionBehind, wants 9.1.0, has 8.19.2`; overrides as
+ * `allowed: …`.
+ */
 export function briefFinding(finding: GateResult): string {
   const lines = [
     ...finding.blockers.map(briefBlocker),

@@ -11,8 +11,8 @@ import { idFrom } from "../plan/graph-builders.ts";
 import { readingOf } from "./rollout-builders.ts";
 
 /**
- * An object's desired spec. `config` stands for everything except the version. A `bad` spec hangs
- * after its first pod.
+ * An object's desired spec. `config` stands for everything except the version. The rollout of a
+ * broken spec hangs after its first pod.
  */
 export interface ModelSpec {
   readonly version: number;
@@ -189,7 +189,7 @@ function endsOf(
   return [{ edge, endpoint: other }];
 }
 
-/** The model keeps the edges in the names: `o3-0-1` depends on 0 and 1. */
+/** The indices of an object's targets, which its name encodes: `o3-0-1` depends on 0 and 1. */
 function targetsOf(endpoint: EdgeEndpoint): readonly number[] {
   return endpoint.id.name.split("-").slice(1).map(Number);
 }

@@ -1,7 +1,7 @@
 import { type JsonObject, numberAt, textAt } from "../../../src/core/model/object/json.ts";
 import type { KubeClient, Target } from "../cluster/kube-client.ts";
 
-/** What an operator of the Elastic kinds says about one object. */
+/** The status that ECK reports for one object. */
 export interface ElasticStatus {
   readonly version?: string;
   readonly health?: "green" | "yellow" | "red";

@@ -16,7 +16,10 @@ export const KB = "Kibana.kibana.k8s.elastic.co/n/kb";
 const GREEN = "{observedGeneration: 2, health: green}";
 export const RED = "{observedGeneration: 2, health: red}";
 
-/** An Elastic object: `git` is what Git wants, `spec` what is live, `status` what it reports. */
+/**
+ * An edge endpoint for an Elastic object. `git`, `spec` and `status` are its version in Git, in the
+ * live spec and in the status (`none` omits it). `more` holds other status fields as YAML.
+ */
 export function endpoint(
   id: string,
   state: {
@@ -40,7 +43,7 @@ interface Writes {
   readonly isRecreate?: boolean;
 }
 
-/** The dependent is written, to Git's version unless a body is given. */
+/** Checks version skew for a write of the dependent, by default to Git's version. */
 export function dependentWrite(
   self: EdgeEndpoint,
   target: EdgeEndpoint,
@@ -50,7 +53,7 @@ export function dependentWrite(
   return written(self, { targets: [{ edge, endpoint: target }], dependents: [] }, writes);
 }
 
-/** The target is written. */
+/** Checks version skew for a write of the target, by default to Git's version. */
 export function targetWrite(
   self: EdgeEndpoint,
   dependent: EdgeEndpoint,

@@ -10,14 +10,14 @@ import { resourceVersionOf, uidOf } from "../../../src/core/model/object/live-ob
 import { realCluster } from "../cluster/real-cluster.ts";
 import { eventually } from "../runner/eventually.ts";
 
-/** Every pod template that the workloads of a namespace have had, as the store has seen them. */
+/** Counts the pod templates that the workloads of a namespace have had, from a watch. */
 export interface WatchedTemplates {
   /**
-   * Counts a workload's templates. One that returns after another counts again, as does a recreated
-   * workload.
+   * Counts a workload's templates. Returning to an earlier template counts again, as does
+   * recreating the workload.
    */
   count(name: string): number;
-  /** Waits until the version of an object was seen. */
+  /** Waits until the watch has delivered this resourceVersion of the object. */
   until(live: JsonObject): Promise<void>;
 }
 
@@ -29,7 +29,10 @@ interface Seen {
 
 const PLURALS = ["daemonsets", "deployments", "statefulsets"] as const;
 
-/** Must start before the first workload is created, so that no version is missed. */
+/**
+ * Watches the workloads of a namespace. Call it before the first one is created, so that no
+ * template is missed.
+ */
 export async function watchTemplates(
   namespace: string,
   whenDone: (end: () => Promise<void>) => void,
@@ -49,7 +52,7 @@ export async function watchTemplates(
       });
       createInterface({ input: response.body })
         .on("line", (line) => see(line, seen))
-        // The stream is destroyed midway.
+        // Closing the connection aborts the stream with an error.
         .on("error", () => {});
     }),
   );

@@ -4,9 +4,9 @@ import { isJsonObject, type JsonObject, textAt } from "../../../src/core/model/o
 import { resourceVersionOf } from "../../../src/core/model/object/live-object.ts";
 import type { KubeAddress } from "../cluster/kube-client.ts";
 
-/** What a watch has shown of versions, in the order in which the server wrote it. */
+/** The version changes that a watch delivered, in the order in which the server wrote them. */
 export interface WatchedVersions {
-  /** Such as `Kibana wants 9.1.0`, `Kibana runs 9.1.0`; each once. */
+  /** Distinct lines such as `Kibana wants 9.1.0` and `Kibana runs 9.1.0`. */
   seen(): readonly string[];
   stop(): Promise<void>;
 }
@@ -35,7 +35,7 @@ export async function watchVersions(
         .on("line", (line) => {
           sights.push(...sightsOf(line));
         })
-        // The stream is destroyed midway.
+        // Closing the connection aborts the stream with an error.
         .on("error", () => {});
     }),
   );
@@ -53,7 +53,7 @@ function sightsOf(line: string): readonly Sight[] {
   const object: JsonObject =
     isJsonObject(event) && isJsonObject(event["object"]) ? event["object"] : {};
   const kind = textAt(object, "kind") ?? "";
-  // The store's revisions are numbers that grow.
+  // etcd's revisions are increasing numbers.
   const revision = Number(resourceVersionOf(object));
   return [
     { revision, text: `${kind} wants ${textAt(object, "spec", "version") ?? "none"}` },

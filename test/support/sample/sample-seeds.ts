@@ -1,6 +1,9 @@
 import { suiteSize } from "../runner/soak.ts";
 
-/** The soak run has every kind of commit and edit, and also kills the agent. */
+/**
+ * The number of seeds. Those of the soak run cover every kind of commit and edit, and also kill the
+ * agent.
+ */
 const SEEDS = suiteSize({ sample: 2, soak: 20 });
 
 /** The seeds to run. `SAMPLE_SEED` selects one, and `SAMPLE_SEEDS` sets the count. */

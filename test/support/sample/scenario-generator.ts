@@ -26,8 +26,8 @@ export interface DesiredState {
 }
 
 /**
- * One step of a scenario. It runs `afterMs` after the previous step or, with `isAfterRest`, after
- * the stack has converged.
+ * One step of a scenario. It runs `afterMs` after the previous step or, with `isAfterRest`,
+ * after the stack has converged.
  */
 export type Act = { readonly afterMs: number; readonly isAfterRest: boolean } & (
   | { readonly what: "commit"; readonly edits: readonly DesiredState[] }
@@ -98,8 +98,8 @@ function firstDesiredState(dice: Random, index: number): DesiredState {
 }
 
 /**
- * The next commit mostly upgrades, mostly downgrades, does both, or removes an edge while it
- * downgrades the edge's target.
+ * Generates the next commit. It mostly upgrades, mostly downgrades, does both, or removes an edge
+ * while it downgrades the edge's target.
  */
 function nextDesiredStates(dice: Random, before: readonly DesiredState[]): readonly DesiredState[] {
   const way = dice.pick(WAYS);
@@ -161,7 +161,9 @@ function satisfiable(
   return fitting;
 }
 
-/** A foreign edit after the kill can roll out while no agent holds the Lease. */
+/**
+ * Generates a kill, often followed by a foreign edit that rolls out while no agent holds the Lease.
+ */
 function drawKill(dice: Random): readonly Act[] {
   const kill: Act = { what: "kill", ...AT_ONCE, written: 1 + dice.int(2) };
   const edit: Edit = { field: "all versions", value: 1 + dice.int(3) };

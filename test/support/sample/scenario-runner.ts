@@ -93,7 +93,7 @@ export async function runScenario(scenario: Scenario, whenDone: WhenDone): Promi
   };
 }
 
-/** An agent that will be killed must run in its own process. */
+/** Starts the agent, in its own process if the scenario kills it. */
 async function start(run: Run, whenDone: WhenDone): Promise<void> {
   const isToBeKilled = run.story.acts.some(({ what }) => what === "kill");
   if (isToBeKilled) run.agent = await startAgent(run.stack, { whenDone });

@@ -43,7 +43,10 @@ const ROWS: readonly {
   })),
 ];
 
-/** The Deployment is covered by the quota test below, and by order-stalls.test.ts. */
+/**
+ * The rows of the default run. Deployments are covered by the quota test below and by the stall
+ * tests in ../order.
+ */
 const SAMPLE = sampleRows(ROWS, ({ kind, reason }) =>
   ["DaemonSet CrashLoopBackOff", "StatefulSet Unschedulable"].includes(`${kind} ${reason}`),
 );
@@ -113,7 +116,7 @@ async function openStackWithOldPod(kind: string): Promise<TestStack> {
   return stack;
 }
 
-/** One pod, or one on each node. */
+/** A workload named `db`, with one pod or, for a DaemonSet, one per node. */
 function workload(
   kind: string,
   { tag, pod }: { readonly tag: string; readonly pod: JsonObject },

@@ -50,7 +50,7 @@ describeReal("Health of objects with real controllers", () => {
     );
     expect(await fixture.judge(web)).toBe("NotReady: AbleToScale is missing");
     await fixture.untilVerdict(web, "ok");
-    // This version has its conditions in an annotation.
+    // autoscaling/v1 stores the conditions in an annotation.
     expect(await fixture.judge({ ...web, apiVersion: "autoscaling/v1" })).toBe("ok");
     await fixture.untilVerdict(idle, "ok");
     await fixture.untilVerdict(
@@ -76,7 +76,7 @@ describeReal("Health of objects with real controllers", () => {
     expect(await fixture.judge(budget)).toBe("ok");
   });
 
-  test("APIServices and webhooks without a Service or a CA bundle", async () => {
+  test("an APIService without its Service is not ready, nor is a webhook without its CA bundle", async () => {
     const fixture = await openHealthFixture();
     const { namespace, suffix } = fixture;
     const group = `g${suffix}.test.lockstep.dev`;
@@ -108,7 +108,7 @@ describeReal("Health of objects with real controllers", () => {
     expect(await fixture.judge(webhook)).toBe("ok");
   });
 
-  test("a terminating namespace, and a CRD with a name conflict", async () => {
+  test("a terminating namespace is not ready, and a CRD with a name conflict has failed", async () => {
     const fixture = await openHealthFixture();
     const { suffix } = fixture;
     const namespace: JsonObject = {

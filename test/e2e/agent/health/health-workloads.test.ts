@@ -10,7 +10,7 @@ import {
 
 /** The status of these workloads alone would suggest that their rollout is complete. */
 describeReal("Health of workloads that leave old pods in place", () => {
-  test("a StatefulSet with a partition is mixed until the partition is gone", async () => {
+  test("a StatefulSet with a partition is rolling out until the partition is removed", async () => {
     const fixture = await openHealthFixture();
     const set = statefulSet(fixture, { replicas: 3 });
     await fixture.create(set);
@@ -48,7 +48,7 @@ describeReal("Health of workloads that leave old pods in place", () => {
     expect(await fixture.judge(set)).toBe("ok");
   });
 
-  test("a StatefulSet whose ordinals move waits for the pods of the new ones", async () => {
+  test("a StatefulSet whose start ordinal changes is healthy once it has the new pods", async () => {
     const fixture = await openHealthFixture();
     const set = statefulSet(fixture, { replicas: 2 });
     await fixture.create(set);
@@ -76,7 +76,7 @@ describeReal("Health of workloads that leave old pods in place", () => {
     expect(await fixture.judge(set)).toBe("ok");
   });
 
-  test("a DaemonSet that surges is not done while the old pod stops", async () => {
+  test("a DaemonSet with maxSurge is rolling out while its old pod terminates", async () => {
     const fixture = await openHealthFixture();
     const set = fixture.object("apps/v1", "DaemonSet", {
       ...selected(ONE_POD, { "test.lockstep.dev/stops-after": "2s" }),

@@ -16,9 +16,13 @@ import { blockersOf, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
+/** The healthy state of a Gateway API route, in the format of `CASES`. */
 const ROUTE = `| | parents: [{conditions: [{type: Accepted, status: "True", observedGeneration: 1}, {type: ResolvedRefs, status: "True"}]}]`;
 
-/** A kind, an unhealthy state, what the blocker then quotes, and a healthy state. */
+/**
+ * Rows of kind, unhealthy state, text expected in the blocker, and healthy state. A state is
+ * `expected verdict | conditions | other status fields | other object fields`; see `parseState`.
+ */
 const CASES = [
   ["Kafka.kafka.strimzi.io", "waiting | NotReady=True", "NotReady is True", "| Ready=True"],
   ["SealedSecret.bitnami.com", "failed | Synced=False", "Synced is False", "| Synced=True"],
@@ -177,7 +181,7 @@ describeReal("the status that operators write", () => {
     expect(await findLive(stack, dependents)).toHaveLength(cases.length);
   });
 
-  test("a version is awaited only where the CRD has status.version, and a range holds either way", async () => {
+  test("a declared version is awaited only if the CRD has status.version, but a version range always is", async () => {
     const [silent, reporting] = [
       "Monitor.health.test.lockstep.dev",
       "Reporter.health.test.lockstep.dev",

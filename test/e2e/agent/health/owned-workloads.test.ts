@@ -54,7 +54,7 @@ async function stepOfFollower(stack: TestStack): Promise<string | undefined> {
   return textAt(await live(stack, settings("follower", {})), "data", "step");
 }
 
-/** Writes a status that has observed the present generation, unless it says otherwise. */
+/** Writes a status as the operator. `observedGeneration` defaults to the current generation. */
 async function report(stack: TestStack, object: JsonObject, status: JsonObject): Promise<void> {
   const observedGeneration = numberAt(await live(stack, object), "metadata", "generation") ?? 0;
   await admin().patch(
@@ -87,7 +87,10 @@ async function until(stack: TestStack, object: JsonObject, text: RegExp): Promis
   });
 }
 
-/** The status may name a failing pod before its workload counts as failed, so time has to pass after each attempt. */
+/**
+ * Runs passes and advances the clock until the object stalls. The status may name a failing pod
+ * before its workload counts as failed.
+ */
 async function untilStalled(
   stack: TestStack,
   object: JsonObject,
@@ -156,7 +159,7 @@ describeReal("a custom resource that runs pods", () => {
     expect(await stepOfFollower(stack)).toBe("one");
     expect(await admin().find(targetIn(stack.namespace, old))).toBeDefined();
 
-    // The pods that still crash after the fix is applied are no failure of the fix.
+    // Old pods that still crash after the fix is applied must not stall the fix.
     const fixed = kibana("extra-2", "kibana:9.4.0");
     await commitAndApply(stack, [fixed]);
     await rollOut(targetIn(stack.namespace, fixed));
@@ -166,7 +169,7 @@ describeReal("a custom resource that runs pods", () => {
     expect(await stepOfFollower(stack)).toBe("two");
   });
 
-  test("an APIcast waits through a passing error and for a pending pod, and fails on a lasting error", async () => {
+  test("an APIcast waits during a transient error and for a pending pod, and stalls on a lasting error", async () => {
     await serve(APICAST, OPEN);
     const clock = stoppedClock();
     const stack = await openTestStack({ clock });
@@ -196,7 +199,7 @@ describeReal("a custom resource that runs pods", () => {
     expect(cause?.message).toContain("ReconcilliationError");
   });
 
-  test("is judged through the custom resources that it owns, without a catalogue entry", async () => {
+  test("is assessed through the custom resources that it owns, without a catalogue entry", async () => {
     const [app, part] = ["App.chain.test.lockstep.dev", "Part.chain.test.lockstep.dev"];
     await Promise.all([serve(app, OPEN), serve(part, OPEN)]);
     const clock = stoppedClock();
@@ -216,7 +219,7 @@ describeReal("a custom resource that runs pods", () => {
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
   });
 
-  test("is judged by its status alone if its health rule ignores workloads", async () => {
+  test("is assessed by its status alone if its health rule ignores workloads", async () => {
     const kind = "Lab.chain.test.lockstep.dev";
     await serve(kind, OPEN);
     const stack = await openTestStack({
@@ -231,7 +234,7 @@ describeReal("a custom resource that runs pods", () => {
     expect(await stepOfFollower(stack)).toBe("one");
   });
 
-  test("a change of the Deployment that lends a Rollout its template holds the Rollout's dependents", async () => {
+  test("a change to the Deployment in a Rollout's workloadRef holds the Rollout's dependents", async () => {
     await serve(ROLLOUT, OPEN);
     const stack = await openTestStack();
     const workloadRef = { apiVersion: "apps/v1", kind: "Deployment", name: "api" };
@@ -307,7 +310,7 @@ describeReal("a custom resource that runs pods", () => {
     await until(stack, silent, /"Stalled".*no controller has written its status/);
   });
 
-  test("without the permission to list workloads the stack syncs, and its status says what is not seen", async () => {
+  test("without permission to list workloads, the stack syncs and warns about the kinds that it cannot list", async () => {
     const kind = "Silo.chain.test.lockstep.dev";
     await serve(kind, OPEN);
     const user = await takeUser({ isAdmin: false });

@@ -61,7 +61,7 @@ describeReal("What operators add", () => {
     expect(JSON.stringify(await object.live())).not.toMatch(/north|b-17/);
   });
 
-  test.concurrent("what Git drops is removed although the controller has added to it", async ({
+  test.concurrent("a field removed from Git is removed although the controller has added to it", async ({
     onTestFinished: whenDone,
   }) => {
     const spec = { public: false, rules: [{ days: 1 }], backup: { at: "night" } };
@@ -133,7 +133,7 @@ describeReal("What operators add", () => {
       ([what]) => what === "a Secret that drops its placeholder",
     ),
   )(
-    "a program's keys outlive Git's first key in %s",
+    "a program's keys survive when Git adds its first key to %s",
     async ([, manifest, blank], { onTestFinished: whenDone }) => {
       const object = await OperatedObject.open({ whenDone }, manifest);
       const filled = { key: "aw==", ca: "YQ==" };
@@ -176,7 +176,7 @@ describeReal("What operators add", () => {
     },
   );
 
-  test.concurrent("the marks of APIcast's operator stay, and a person's label does not", async ({
+  test.concurrent("the labels and annotations of APIcast's operator stay, and a person's label does not", async ({
     onTestFinished: whenDone,
   }) => {
     const apicast = await serveConditions("APIcast", "apps.3scale.net", { hasStatus: true });
@@ -195,7 +195,9 @@ describeReal("What operators add", () => {
     expect(live).toMatchObject({ metadata: { annotations } });
   });
 
-  test.concurrent("keys from before the first sync stay", async ({ onTestFinished: whenDone }) => {
+  test.concurrent("Secret keys written before the first sync stay", async ({
+    onTestFinished: whenDone,
+  }) => {
     const namespace = await freshNamespace();
     const data = { "tls.key": "aw==" };
     await admin().create(
@@ -206,7 +208,7 @@ describeReal("What operators add", () => {
     expect(objectAt(await object.live(), "data")).toEqual(data);
   });
 
-  test.concurrent("the hash that Argo Rollouts adds to a Service's atomic selector stays, and another app does not", async ({
+  test.concurrent("the hash that Argo Rollouts adds to a Service's atomic selector stays, but a changed app label is reverted", async ({
     onTestFinished: whenDone,
   }) => {
     const object = await OperatedObject.open({ whenDone }, service("web"));
@@ -220,7 +222,7 @@ describeReal("What operators add", () => {
     expect(textAt(await object.live(), "spec", "selector", "app")).toBe("web");
   });
 
-  test.concurrent("the entry that a fight prints ends the fight", async ({
+  test.concurrent("the ownership.allow entries that a fight suggests end the fight", async ({
     onTestFinished: whenDone,
   }) => {
     const manifest = settings("sky", { colour: "blue" });
@@ -246,15 +248,18 @@ describeReal("What operators add", () => {
       ["kustomize-controller", "argocd-controller"],
       (manager) => manager === "argocd-controller",
     ),
-  )("a take-over from %s leaves no entry of it", async (as, { onTestFinished: whenDone }) => {
-    const namespace = await freshNamespace();
-    const manifest = settings("sky", { colour: "blue" }, { namespace });
-    const installed = marked(manifest, { labels: { by: as }, annotations: { by: as } });
-    await (as === "argocd-controller"
-      ? admin().create(installed, { as })
-      : admin().apply(installed, { as }));
-    const object = await OperatedObject.open({ whenDone, namespace }, manifest);
-    const entries = listAt(await object.live(), "metadata", "managedFields");
-    expect(entries.map((each) => textAt(each, "manager"))).toEqual(["lockstep"]);
-  });
+  )(
+    "a takeover from %s removes its managedFields entry",
+    async (as, { onTestFinished: whenDone }) => {
+      const namespace = await freshNamespace();
+      const manifest = settings("sky", { colour: "blue" }, { namespace });
+      const installed = marked(manifest, { labels: { by: as }, annotations: { by: as } });
+      await (as === "argocd-controller"
+        ? admin().create(installed, { as })
+        : admin().apply(installed, { as }));
+      const object = await OperatedObject.open({ whenDone, namespace }, manifest);
+      const entries = listAt(await object.live(), "metadata", "managedFields");
+      expect(entries.map((each) => textAt(each, "manager"))).toEqual(["lockstep"]);
+    },
+  );
 });

@@ -25,7 +25,10 @@ import { blockersOf, passes } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly } from "../../../support/stack/whole-commits.ts";
 
-/** A dependent, its spec, the target `main`, and the target's ready status. Without a status, the target only has to exist. */
+/**
+ * Columns: dependent kind, its spec, kind of the target `main`, and the target's ready conditions
+ * and status fields. A target without a status only has to exist.
+ */
 const REFERENCES = parseTable(`
   Certificate.cert-manager.io | {issuerRef: {name: main, kind: Issuer}} | Issuer.cert-manager.io | Ready=True
   ExternalSecret.external-secrets.io | {secretStoreRef: {name: main, kind: SecretStore}} | SecretStore.external-secrets.io | Ready=True
@@ -39,7 +42,10 @@ const REFERENCES = parseTable(`
   Queue.sqs.aws.upbound.io | {providerConfigRef: {name: main}} | ProviderConfig.aws.upbound.io
 `);
 
-/** A kind, a spec for 17.2, its ready status, and its pods' container if they tell the version. `$V` is the running version. */
+/**
+ * Columns: kind, a spec for version 17.2, ready conditions, other status fields, and the container
+ * name if the version is read from pods. `$V` stands for the running version.
+ */
 const VERSIONS = parseTable(`
   Kafka.kafka.strimzi.io | {kafka: {version: 17.2.0}} | Ready=True | kafkaVersion: $V
   Instance.rds.aws.upbound.io | {forProvider: {engineVersion: 17.2.0}} | Ready=True Synced=True | atProvider: {engineVersion: $V}
@@ -53,7 +59,10 @@ const VERSIONS = parseTable(`
   Rollout.argoproj.io | {template: {spec: {containers: [{name: web, image: "db:17.2.0"}]}}} | Available=True | phase: Healthy | web
 `);
 
-/** The catalogue has no version for these, because what runs may rightly differ from what is declared. */
+/**
+ * Version paths for kinds that have none in the catalogue, because their running version may
+ * legitimately differ from the declared one.
+ */
 const CONFIGURED = [
   {
     kind: "Instance.rds.aws.upbound.io",
@@ -68,7 +77,10 @@ const CONFIGURED = [
   },
 ];
 
-/** Waits until exactly the expected ones of the objects exist, and checks that further passes add none. */
+/**
+ * Waits until, of `objects`, exactly `expected` exist, and checks that further passes create no
+ * more.
+ */
 async function expectLive(
   stack: TestStack,
   objects: readonly JsonObject[],

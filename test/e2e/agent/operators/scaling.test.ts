@@ -80,7 +80,7 @@ describeReal("Operators that scale and rewrite custom resources", () => {
   test.concurrent.for(
     sampleRows(["in Git", "only in the cluster"], (where) => where === "only in the cluster"),
   )(
-    "an ElasticsearchAutoscaler %s keeps what it governs, and Git the rest of the list",
+    "an ElasticsearchAutoscaler %s keeps the fields that it scales, and Git controls the rest of nodeSets",
     async (where, { onTestFinished: whenDone }) => {
       const namespace = await freshNamespace();
       const others = where === "in Git" ? [elasticAutoscaler(namespace)] : [];

@@ -19,7 +19,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 const NEWER = "9.2.0";
 
 describeReal("Changes while a gate is closed", () => {
-  test("a second commit replaces a held one, whose change is never written", async () => {
+  test("a second commit supersedes a held change, which is never written", async () => {
     const fixture = await openElasticStack();
     const { stack, es, kibana, apm } = fixture;
     const mark = await auditMark();

@@ -58,7 +58,7 @@ describeReal("A deadlock caused by running versions", () => {
       "patch kibanas/ui 200",
       "patch elasticsearches/logs 200",
     ]);
-    // Afterwards the edge may come back.
+    // Once everything is applied, the edge can be restored without a deadlock.
     await stack.commit(lowered({ kibana: rules, rules: `${es}@${range}` }));
     await rollOutAll(stack, targets);
     expect(deadlocks(stack.stack.status)).toEqual(new Map());

@@ -99,7 +99,7 @@ describeReal("gates of a reference", () => {
       ({ silent, refs }) => silent === "a" && refs[0] === "a",
     ),
   )(
-    "an allowed target without a version ($silent of $refs) does not hide one that lags",
+    "with targets $refs, allowing the unknown version of $silent does not hide that $lagging is behind",
     async (row) => {
       const stack = await openTestStack({ config: ["gates: { unknownVersion: allow }"] });
       const silent = elasticTarget("Elasticsearch", stack.namespace, row.silent);

@@ -73,7 +73,9 @@ describeReal("the first install", () => {
   });
 });
 
-/** The pairs of objects that were written in this order, such as `namespace, db`. */
+/**
+ * The entries of `ORDERED_PAIRS` whose first write preceded the second, such as `namespace, db`.
+ */
 async function createdBefore(mark: number, product: NewProduct): Promise<readonly string[]> {
   const written = await auditSince(mark, { isWrite: true });
   const names: Readonly<Record<string, string>> = {
@@ -103,7 +105,7 @@ const PAIRS = [
 ] as const;
 
 async function isThere(target: Target): Promise<boolean> {
-  // Its kind may not be served yet.
+  // The request fails while the kind is not served yet.
   return (
     (await admin()
       .find(target)

@@ -106,7 +106,10 @@ async function untilVersion(target: Target, version: string, agent: KillableAgen
   );
 }
 
-/** Without receipts, a restarted agent verifies each object with a dry run. */
+/**
+ * Waits until the agent has sent a dry run for each object, as a restarted agent without receipts
+ * does.
+ */
 async function untilDryRunsSent(
   { namespace, user }: TestStack,
   mark: number,

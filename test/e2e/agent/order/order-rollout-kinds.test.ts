@@ -89,7 +89,7 @@ describeReal("the order of workloads of each kind", () => {
   );
 });
 
-/** Pods that take a while to stop. */
+/** A workload named `db` whose pods take 1.2 s to stop. */
 function db(kind: Kind, version: string, spec: JsonObject): JsonObject {
   const service = kind === "StatefulSet" ? { serviceName: "db" } : {};
   const template = podTemplate("db", version, { "test.lockstep.dev/stops-after": "1200ms" });

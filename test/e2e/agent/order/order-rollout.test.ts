@@ -5,7 +5,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-describeReal("the order of workloads that roll", () => {
+describeReal("the order of rolling updates", () => {
   test("api is not upgraded while an old db pod exists, even a terminating one", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(workload("db", "1.0.0"), apiAfterDb("1.0.0")));
@@ -39,7 +39,7 @@ describeReal("the order of workloads that roll", () => {
   });
 });
 
-/** Two pods that take a while to stop. */
+/** A Deployment with two pods that take 1.5 s to stop. */
 function workload(name: string, version: string): JsonObject {
   return deployment(name, {
     spec: {

@@ -115,7 +115,8 @@ function files(dbTag: string, version: string): ReturnType<typeof manifestFiles>
 }
 
 /**
- * An old pod stops only after a new one is ready. Kubernetes' own progress deadline is not reached.
+ * A Deployment whose old pod stops only after a new one is ready. Kubernetes' own progress deadline
+ * is not reached.
  */
 function workload(name: string, tag: string): JsonObject {
   return deployment(name, {

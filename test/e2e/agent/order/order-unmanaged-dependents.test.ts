@@ -129,13 +129,13 @@ describeReal("Downgrades with dependents that the agent does not manage", () => 
     expect(await writesSince(first, mark)).toEqual([]);
 
     await second.commit(manifestFiles(dependentObject(OLD)));
-    await passUntil(second, "the dependent goes down", ({ objects }) =>
+    await passUntil(second, "the dependent is downgraded", ({ objects }) =>
       objects.every(({ phase }) => phase === "ApplyingChanges"),
     );
     await passes(first, 2);
     expect(await writesSince(first, mark)).toEqual([]);
     await rollOut(ui);
-    await passUntil(first, "the target goes down", isFree);
+    await passUntil(first, "the target is downgraded", isFree);
     expect(await liveVersion(first)).toBe(OLD);
   });
 
@@ -152,7 +152,7 @@ describeReal("Downgrades with dependents that the agent does not manage", () => 
     await stack.until("it is held", () => blockersOf(stack, id).length > 0);
     expect(blockersOf(stack, id)).toEqual([`Kibana/ui VersionAhead wants ${OLD} has ${NEW}`]);
     await admin().delete(ui);
-    await stack.until("the target goes down", isFree);
+    await stack.until("the target is downgraded", isFree);
     expect(await liveVersion(stack)).toBe(OLD);
   });
 
@@ -174,7 +174,7 @@ describeReal("Downgrades with dependents that the agent does not manage", () => 
     const id = idIn(namespace, versioned("db", "1.0.0"));
     expect(blockersOf(first, id)).toEqual(["Deployment/api VersionAhead wants 1.0.0 has 2.0.0"]);
     await admin().delete(targetIn(namespace, api));
-    await passUntil(first, "the target goes down", isFree);
+    await passUntil(first, "the target is downgraded", isFree);
     expect(await first.sync()).toMatchObject({ inSync: true });
   });
 
@@ -193,7 +193,7 @@ describeReal("Downgrades with dependents that the agent does not manage", () => 
     );
     expect(await writesSince(stack, mark)).toEqual([]);
     await widen();
-    await passUntil(stack, "the target goes down", isFree);
+    await passUntil(stack, "the target is downgraded", isFree);
     expect(await liveVersion(stack)).toBe(OLD);
   });
 });

@@ -25,14 +25,17 @@ function ingress(name: string): JsonObject {
   };
 }
 
-/** Ports below 30086 are only assigned on request. */
+/**
+ * A NodePort Service. The API server assigns ports below 30086 only on request, so these cannot
+ * collide.
+ */
 function exposed(name: string, nodePort: number, port = 80): JsonObject {
   return service(name, { type: "NodePort", ports: [{ port, nodePort }] });
 }
 
 const UNSCHEDULABLE = deployment("trainer", { pod: { nodeSelector: { pool: "none" } } });
 
-describeReal("Pruning without dead ends", () => {
+describeReal("Pruning that could deadlock", () => {
   test.concurrent("an operator and its permissions outlive the resources that it finalizes", async ({
     onTestFinished,
   }) => {
@@ -113,7 +116,7 @@ describeReal("Pruning without dead ends", () => {
     { pods: "no pods", held: ["named"] },
     { pods: "an older pod", held: ["mounted", "named", "backend"] },
   ])(
-    "an unready custom resource with $pods holds only $held",
+    "an unready custom resource with $pods holds the prune of only $held",
     async ({ pods, held }, { onTestFinished }) => {
       const queue = await serveKind("Queue", freshGroup(), { hasStatus: true });
       const stack = await openTestStack({ whenDone: onTestFinished });

@@ -28,7 +28,7 @@ interface Commit {
   readonly jobHash: string;
 }
 
-/** So few that commits also return to an earlier one. */
+/** Name suffixes of the ConfigMaps. There are few, so that commits also reuse earlier ones. */
 const HASHES = ["2b4c5d6f7g", "8h9k2m4t5b", "6c7d8f9g2h", "4k5m6t7b8c"] as const;
 
 function nextCommit(before: Commit, dice: Random): Commit {

@@ -176,7 +176,7 @@ describeReal("Pruning what is replaced", () => {
     expect(await findLive(stack, web("web"))).toBeUndefined();
   });
 
-  test.concurrent("a successor that the orphan's pod keeps off the node is a deadlock with a way out", async ({
+  test.concurrent("anti-affinity between an orphan and its successor is reported as a deadlock, with the command that resolves it", async ({
     onTestFinished,
   }) => {
     const stack = await openTestStack({ whenDone: onTestFinished });

@@ -40,7 +40,7 @@ async function existing(stack: TestStack, objects: readonly JsonObject[]): Promi
 }
 
 describeReal("Protections of other tools", () => {
-  test("a mark in Git protects although its commit was rejected, also after a restart", async () => {
+  test("a keep annotation in Git protects an object although its apply was rejected, also after a restart", async () => {
     const before = { ...settings("frozen", { a: "b" }), immutable: true };
     const after = marked({ ...before, data: { a: "c" } }, { annotations: { [POLICY]: "keep" } });
     let stack = await openTestStack();
@@ -79,7 +79,7 @@ describeReal("Protections of other tools", () => {
     expect(await existing(stack, all)).toEqual([true, true, true, true, false, false]);
   });
 
-  test("a mark that is set by hand outlasts reverts and commits, and keeps the object", async () => {
+  test("a keep annotation set by hand survives reverts and commits, and prevents the prune", async () => {
     const key = secret("master-key");
     const options = secret("options", { [OPTIONS]: "ServerSideApply=true" });
     const stack = await openTestStack();
@@ -104,7 +104,7 @@ describeReal("Protections of other tools", () => {
     expect(await existing(stack, [key, options])).toEqual([true, true]);
   });
 
-  test("a take-over removes the other tool's records, but not its protections", async () => {
+  test("a takeover removes the other tool's tracking metadata, but not its prune protections", async () => {
     const stack = await openTestStack();
     const annotations = { "configmanagement.gke.io/managed": "enabled", [POLICY]: "keep" };
     const labels = { [`${FLUX}/prune`]: "disabled" };
@@ -120,7 +120,7 @@ describeReal("Protections of other tools", () => {
     expect(annotationOf(live, "configmanagement.gke.io/managed")).toBeUndefined();
   });
 
-  test("a Secret that is created once keeps what a controller writes, until Git drops the mark", async () => {
+  test("a create-only Secret keeps what a controller writes, until Git removes the annotation", async () => {
     const secrets = [
       secret("a", { [`${FLUX}/ssa`]: "IfNotPresent" }),
       secret("b", { "client.lifecycle.config.k8s.io/mutation": "ignore" }),
@@ -147,7 +147,7 @@ describeReal("Protections of other tools", () => {
 });
 
 describeReal("Progressive delivery", () => {
-  test("a Rollout follows its Service and AnalysisTemplate, holds their prune, and keeps restartAt", async () => {
+  test("a Rollout is applied after its Service and AnalysisTemplate, holds their prune, and keeps restartAt", async () => {
     const template = (await serveKind("AnalysisTemplate", "argoproj.io"))("smoke", { metrics: [] });
     const prePromotionAnalysis = { templates: [{ templateName: "smoke" }] };
     const rollout = (await serveKind("Rollout", "argoproj.io"))("till", {

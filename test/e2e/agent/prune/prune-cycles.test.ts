@@ -89,7 +89,7 @@ function reasonsOf({ stack }: TestStack): readonly string[] {
   return stack.status.orphans.map(({ action, reason }) => `${action} ${reason}`);
 }
 
-/** `one` in the first stack and `two` in the second depend on each other. */
+/** Opens two stacks whose ConfigMaps `one` and `two` depend on each other. */
 async function openCycle(two: typeof TWO): Promise<{
   readonly family: StackFamily;
   readonly shop: TestStack;

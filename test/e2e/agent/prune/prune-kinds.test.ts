@@ -95,7 +95,7 @@ describeReal("Pruning custom kinds", () => {
     const base = idIn(stack.namespace, BASE);
     const waits = await passUntil(
       stack,
-      "the gadgets are out of sight",
+      "the kind is reported as not served",
       ({ orphans }) =>
         orphans.length === 1 && orphans[0]?.reason.includes("does not currently serve") === true,
     );

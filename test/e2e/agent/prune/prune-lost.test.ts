@@ -135,7 +135,7 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     stack.start();
     await admin().patch(targetIn(stack.namespace, KEPT), { merge: { data: { a: "2" } } });
     await stack.until("it was reverted", ({ inSync, drift }) => inSync && drift.length > 0);
-    // A pending status write would recreate it anyway.
+    // Waits for the last status write, which would otherwise recreate the ConfigMap by itself.
     const before = await eventually("all is written", async () => {
       const live = await admin().get(targetOf(stateConfigMapOf(stack)));
       return textAt(live, "data", "status.json") === renderStatusText(stack.stack.status) && live;
@@ -197,7 +197,7 @@ describeReal("Pruning while an aggregated API is down", () => {
   test("its kinds stay in the inventory, and their possible dependencies are kept", async () => {
     const stack = await open(DROPPED);
     const { group, api } = await createUnavailableApi(stack.namespace);
-    // As an earlier run left it, when the group was served.
+    // Recreates the inventory of an earlier run, during which the group was served.
     await admin().patch(targetOf(stateConfigMapOf(stack)), {
       merge: {
         metadata: {
@@ -217,7 +217,7 @@ describeReal("Pruning while an aggregated API is down", () => {
     expect(await namedKinds(later)).toEqual(["ConfigMap"]);
   });
 
-  test("it is retried with backoff, and passes in between send no request", async () => {
+  test("the API is retried with backoff, and passes in between send no request", async () => {
     const stack = await open();
     const { group, api } = await createUnavailableApi(stack.namespace);
     await admin().patch(targetOf(stateConfigMapOf(stack)), {

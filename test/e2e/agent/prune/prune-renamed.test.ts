@@ -29,7 +29,7 @@ async function renamed(stack: TestStack): Promise<TestStack> {
   return openTestStack({ like: { ...stack, name }, config: [`renamedFrom: [${stack.name}]`] });
 }
 
-/** Names of what the stack's agent deleted since, in order. */
+/** The names of the objects that the agent deleted since the audit mark, in order. */
 async function deletesSince(stack: TestStack, mark: number): Promise<readonly string[]> {
   const entries = await auditSince(mark, { user: stack.user.name, isWrite: true });
   return entries

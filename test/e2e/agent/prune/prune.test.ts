@@ -23,7 +23,10 @@ const WEB = deployment("web", {
   metadata: { annotations: { "lockstep.dev/after": "Deployment.apps/database" } },
 });
 
-/** Names of the stack's objects that were deleted since, in order, with the policy and whether they were guarded. */
+/**
+ * The agent's deletes since the audit mark, in order: name, propagation policy and precondition
+ * fields.
+ */
 async function deletesSince(stack: TestStack, mark: number): Promise<readonly string[]> {
   const entries = await auditSince(mark, { user: stack.user.name, isWrite: true });
   return entries
@@ -71,7 +74,7 @@ describeReal("Prune", () => {
     expect(await admin().find(targetIn(stack.namespace, KEPT))).toBeDefined();
   });
 
-  test("an object with a finalizer holds later deletes, and is named", async () => {
+  test("an object with a finalizer holds later deletes, and their reason names it", async () => {
     const stack = await open();
     const web = targetIn(stack.namespace, WEB);
     await patchAsX(web, { metadata: { finalizers: ["example.com/hold"] } });

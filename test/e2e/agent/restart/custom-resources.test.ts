@@ -20,7 +20,7 @@ function portal(note: string): JsonObject {
 }
 
 describeReal("Secrets named by custom resources", () => {
-  test("an APIcast follows its Secret, carries its uid, is not restarted, and holds its prune", async () => {
+  test("an APIcast is applied after its Secret, is labelled with its uid, is not restarted, and holds its prune", async () => {
     const apicast = await serveKind("APIcast", "apps.3scale.net", { hasStatus: true });
     const gateway = apicast("edge", { adminPortalCredentialsRef: { name: "portal" } });
     const stack = await openTestStack({ config: ["secrets: { window: 0s }"] });

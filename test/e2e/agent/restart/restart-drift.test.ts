@@ -47,7 +47,7 @@ async function rewriteOwners(
 
 /** Runs passes until they write nothing. */
 async function untilQuiet(stack: TestStack): Promise<void> {
-  await eventually("it is quiet", async () => {
+  await eventually("passes write nothing", async () => {
     const { writes, inSync } = await stack.pass();
     await untilSeen(stack, targetIn(stack.namespace, WEB));
     const again = await stack.pass();
@@ -85,7 +85,7 @@ describeReal("Changes of ownership only", () => {
       [
         { what: "reset", rewrite: () => [{}] },
         {
-          what: "stripped of our entry",
+          what: "stripped of Lockstep's entry",
           rewrite: (entries: readonly JsonObject[]) =>
             entries.filter((entry) => textAt(entry, "manager") !== "lockstep"),
         },

@@ -24,14 +24,20 @@ import {
 import { openTestStack, type TestStack, type WhenDone } from "../../../support/stack/test-stack.ts";
 import { type MovableClock, movableClock } from "../../../support/time/movable-clock.ts";
 
-/** The budget is high, so that the rate limit does not delay these frequent restarts. */
+/**
+ * A configuration with a high budget, so that the rate limit does not delay these frequent
+ * restarts.
+ */
 const CONFIG = ["secrets: { window: 300ms, budget: 100 }"];
 const CONTENT = "lockstep.dev/content-";
 
 /** A safety limit, far above the number of requests in one restart. */
 const REQUESTS_MAX = 60;
 
-/** The sample injects a fault at every sixth request, from an offset that depends on the fault. */
+/**
+ * The distance between faulted requests. The default run starts at an offset that depends on the
+ * fault.
+ */
 const STRIDE = suiteSize({ sample: 6, soak: 1 });
 
 const LIVE_EDIT = "a person changes a Secret";
@@ -62,7 +68,7 @@ const FAULTS: readonly Fault[] = [
     },
     templatesMax: 1,
   },
-  { what: "meets a conflict", inject: async () => refuse("conflict"), templatesMax: 1 },
+  { what: "gets a conflict", inject: async () => refuse("conflict"), templatesMax: 1 },
   {
     what: "is not sent, because the agent is killed",
     inject: async ({ requests }) => kill(requests),
@@ -93,7 +99,7 @@ function kill(requests: NumberedRequests): never {
   throw new Killed();
 }
 
-/** A stack whose agent is replaced when it was killed. */
+/** The state of one test. Its stack is reopened whenever the agent is killed. */
 interface Stage {
   readonly whenDone: WhenDone;
   readonly clock: MovableClock;
@@ -215,7 +221,7 @@ async function runWithFault(
 
 /** Runs passes until the stack settles, and replaces the agent if it is killed. */
 async function untilQuiet(stage: Stage): Promise<void> {
-  await eventually("it is quiet", async () => {
+  await eventually("passes write nothing", async () => {
     try {
       const { writes } = await stage.stack.pass();
       // Skips the backoff of failed requests.

@@ -19,7 +19,10 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 
 const WEB = reader("web", "db");
 
-/** A barrier for two callers, which works `meetings` times. */
+/**
+ * Returns a function that blocks until a second caller arrives. After `meetings` pairs, it no longer
+ * blocks.
+ */
 function barrier(meetings: number): () => Promise<void> {
   let remainingCount = meetings;
   let other: (() => void) | undefined;
@@ -68,14 +71,14 @@ describeReal("the digest keys that two agents share", () => {
   test.each(
     sampleRows(
       [
-        // Both fail on the missing namespace, create it, and retry.
+        // Both agents fail on the missing namespace, create it, and retry.
         { what: "and their namespace", meetings: 2, hasNamespace: false },
         { what: "in an existing namespace", meetings: 1, hasNamespace: true },
       ],
       ({ hasNamespace }) => !hasNamespace,
     ),
   )(
-    "two agents that create the keys $what both use the same set",
+    "two agents that concurrently create the keys $what use the same keys",
     async ({ meetings, hasNamespace }) => {
       const namespace = await freshNamespace("agent");
       const agentNamespace = hasNamespace ? namespace : `${namespace}-new`;

@@ -60,7 +60,7 @@ async function openWith(
   return stack;
 }
 
-/** `Deployment/web restart: its reason`. */
+/** The consumers of the Secret `db`, each as `Deployment/web restart: <reason>`. */
 async function consumersOf(stack: TestStack): Promise<readonly string[]> {
   const id = { group: "", kind: "Secret", namespace: "", name: "db" };
   const found = await findConsumers(stack.stack, id);
@@ -91,7 +91,7 @@ describeReal("Custom kinds, and kinds whose pods are not replaced", () => {
     ]);
   });
 
-  test("Jobs, CronJobs, Elastic kinds and unconfigured custom kinds are not restarted, and are listed as consumers where their pods are found", async () => {
+  test("Jobs, CronJobs, Elastic kinds and unconfigured custom kinds are not restarted, and those with a known pod template are listed as consumers", async () => {
     await serveGuest("Engine");
     const others = [ENGINE, job("Job"), job("CronJob"), SEARCH];
     const stack = await openWith([WEB, ...others], "secrets: { window: 300ms }");

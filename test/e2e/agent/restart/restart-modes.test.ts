@@ -28,10 +28,10 @@ import { passes, passUntil, writesSince } from "../../../support/stack/follow-st
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const WEB = reader("web", "db");
-/** Not watched at first, so the workload has no baseline for it. */
+/** A Secret that is not watched at first, so the workload has no baseline for it. */
 const DB = secret("db", { password: "one" }, {});
 
-/** Longer than `secrets.window` of these stacks. */
+/** A wait that is longer than `secrets.window` of these stacks. */
 const WINDOW_MS = 400;
 
 async function watchSecret({ namespace }: TestStack): Promise<void> {
@@ -102,18 +102,18 @@ async function annotate(stack: TestStack, mode: string): Promise<TestStack> {
 
 const ROWS: readonly Row[] = [
   {
-    what: "the stack is observed",
+    what: "the stack is in mode observe",
     stopEnforcing: async (stack) => reopen(stack, "mode: observe"),
     reason: "in mode observe",
   },
   {
-    what: "its kind is observed",
+    what: "its kind is in mode observe",
     stopEnforcing: async (stack) =>
       reopen(stack, "modes: [{ kind: Deployment.apps, mode: observe }]"),
     reason: "in mode observe",
   },
   {
-    what: "the object is observed",
+    what: "the object is in mode observe",
     stopEnforcing: async (stack) => annotate(stack, "observe"),
     reason: "in mode observe",
   },

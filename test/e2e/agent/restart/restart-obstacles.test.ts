@@ -79,7 +79,7 @@ describeReal("Workloads that do not count toward rollAtOnce", () => {
     sampleRows(
       [
         { what: "is paused", halted: pausedReader("halted") },
-        { what: "waits for OnDelete", halted: setReader("halted", { type: "OnDelete" }) },
+        { what: "has the strategy OnDelete", halted: setReader("halted", { type: "OnDelete" }) },
         {
           what: "has a partition",
           halted: setReader("halted", { type: "RollingUpdate", rollingUpdate: { partition: 5 } }),
@@ -87,7 +87,7 @@ describeReal("Workloads that do not count toward rollAtOnce", () => {
       ],
       ({ what }) => what === "is paused",
     ),
-  )("a workload that $what and needs a manual step", async ({ halted }) => {
+  )("a workload that $what does not delay the restart of another", async ({ halted }) => {
     const web = reader("web", "y");
     const stack = await openWith([halted, web], ["secrets: { window: 300ms, rollAtOnce: 1 }"]);
     await untilPhase(stack, [web], "Ready");

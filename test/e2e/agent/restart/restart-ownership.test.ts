@@ -80,7 +80,7 @@ describeReal("Secrets and ConfigMaps that are not in Git", () => {
 
       expect(await readSources(stack)).toEqual(changed);
       expect(await strayWrites(stack, mark, ["secrets/own"])).toEqual([]);
-      // Shows that the check can find a write.
+      // A control: without the exception, the check finds the write to the Secret in Git.
       expect(await strayWrites(stack, mark, [])).not.toEqual([]);
     },
   );

@@ -26,7 +26,7 @@ async function change(stack: TestStack, content: string): Promise<void> {
   await untilSeen(stack, targetIn(stack.namespace, DB));
 }
 
-/** Writes of the workload that were sent, dry runs among them. */
+/** Counts the patches of `web` since the audit mark, including dry runs. */
 async function triesSince(stack: TestStack, mark: number): Promise<number> {
   const { namespace, user } = stack;
   const entries = await auditSince(mark, { user: user.name, namespace });

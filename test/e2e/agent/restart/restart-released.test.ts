@@ -70,7 +70,7 @@ describeReal("lockstep release of a workload that was restarted", () => {
       ({ content }) => content === "three",
     ),
   )(
-    "releasing it and managing it again with $what rolls nothing, and the next change does",
+    "releasing it and managing it again with $what restarts nothing, but the next change does",
     async ({ content }) => {
       const stack = await openReleased();
       const given = await givenContents(stack, WEB);
@@ -89,7 +89,7 @@ describeReal("lockstep release of a workload that was restarted", () => {
       await passes(stack, 3);
       expect(await countRollouts(stack, WEB)).toBe(3);
       expect(await givenContents(stack, WEB)).toEqual(given);
-      // The annotation is ours again, so the next rollout removes it once it is unused.
+      // Lockstep owns the annotation again, so the next rollout removes it once it is unused.
       await stack.commit(manifestFiles(deployment("web")));
       await passUntilRolled(stack, [WEB], 4);
       expect(await givenContents(stack, WEB)).toEqual([]);

@@ -5,7 +5,7 @@ import { runScenario } from "../../../support/restarts/scenario-runner.ts";
 import { scenarioSeeds } from "../../../support/restarts/seeds.ts";
 
 describeReal("Restarts happen exactly once, and only where needed", () => {
-  // They mostly wait for pods.
+  // The scenarios mostly wait for pods.
   describe.concurrent("run concurrently", () => {
     test.for(scenarioSeeds())(
       "random changes in stack %i with seeds %j",

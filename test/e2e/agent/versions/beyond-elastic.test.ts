@@ -24,7 +24,7 @@ describeReal("Version gates beyond Elastic", () => {
       ({ field }) => field === "image",
     ),
   )(
-    "a lower-case kind with spec.$field runs what the pods of its $via run",
+    "a lower-case kind with spec.$field gets its running version from the pods of its $via",
     async ({ via, field, prefix }, { onTestFinished }) => {
       const group = freshGroup();
       const database = await serveKind("database", group, { hasStatus: true });
@@ -47,7 +47,7 @@ describeReal("Version gates beyond Elastic", () => {
       const owner = await reportReady(targetIn(stack.namespace, database("main", {})));
       await passUntil(
         stack,
-        "no pod tells the version",
+        "the version is unknown without pods",
         () => stack.object(id)?.blockers[0]?.reason === "VersionUnknown",
       );
       await operate(owner, { ...running("db", "16.3-alpine"), kind: via });

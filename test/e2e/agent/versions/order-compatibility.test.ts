@@ -76,28 +76,35 @@ describeReal("orders written for other tools", () => {
       ],
       ([outcome]) => outcome === "holds",
     ),
-  )("a wave that rolls out %s a later one across an unchanged wave", async (_, after, action) => {
-    const stack = await openTestStack();
-    function files(version: string, first: JsonObject) {
-      const objects = [
-        workload("one", version, first),
-        workload("two", "1.0.0"),
-        marked(workload("three", version), { annotations: after }),
-      ];
-      return manifestFiles(
-        ...objects.map((each, wave) =>
-          marked(each, { annotations: { "argocd.argoproj.io/sync-wave": String(wave) } }),
-        ),
-      );
-    }
-    await stack.commit(files("1.0.0", {}));
-    await stack.sync();
-    await stack.commit(files("2.0.0", { "test.lockstep.dev/ready": "never" }));
-    await passes(stack, 5);
-    expect(stack.stack.status.objects.map((each) => each.action)).toEqual(["keep", "keep", action]);
-    await stack.commit(files("2.0.0", {}));
-    expect(await stack.sync()).toMatchObject({ inSync: true, lints: [] });
-  });
+  )(
+    "a sync wave that is rolling out %s a later wave, with an unchanged wave between them",
+    async (_, after, action) => {
+      const stack = await openTestStack();
+      function files(version: string, first: JsonObject) {
+        const objects = [
+          workload("one", version, first),
+          workload("two", "1.0.0"),
+          marked(workload("three", version), { annotations: after }),
+        ];
+        return manifestFiles(
+          ...objects.map((each, wave) =>
+            marked(each, { annotations: { "argocd.argoproj.io/sync-wave": String(wave) } }),
+          ),
+        );
+      }
+      await stack.commit(files("1.0.0", {}));
+      await stack.sync();
+      await stack.commit(files("2.0.0", { "test.lockstep.dev/ready": "never" }));
+      await passes(stack, 5);
+      expect(stack.stack.status.objects.map((each) => each.action)).toEqual([
+        "keep",
+        "keep",
+        action,
+      ]);
+      await stack.commit(files("2.0.0", {}));
+      expect(await stack.sync()).toMatchObject({ inSync: true, lints: [] });
+    },
+  );
 });
 
 function filesOf(marks: ReturnType<Marks>, version: string): ReturnType<typeof manifestFiles> {
@@ -108,7 +115,7 @@ function filesOf(marks: ReturnType<Marks>, version: string): ReturnType<typeof m
   );
 }
 
-/** One pod that stops slowly. That of mq takes longer than that of db. */
+/** A Deployment with one pod that stops slowly. mq's pod takes longer than db's. */
 function workload(name: string, version: string, annotations: JsonObject = {}): JsonObject {
   const stops = name === "mq" ? "1500ms" : "700ms";
   return deployment(name, {

@@ -71,7 +71,7 @@ describeReal("CronJobs and versions", () => {
     });
 
     const next = await stack.commit(database("1.0.0"));
-    await passUntil(stack, "the CronJob is lowered", ({ objects }) =>
+    await passUntil(stack, "the CronJob is downgraded", ({ objects }) =>
       objects.some(({ id, appliedRevision }) => id.includes("CronJob") && appliedRevision === next),
     );
     await passes(stack, 5);
@@ -82,7 +82,7 @@ describeReal("CronJobs and versions", () => {
     expect(stack.object(idIn(namespace, dependent))?.phase).toBe("Ready");
 
     await runKubectl(["delete", "job", STARTED, `--namespace=${namespace}`]);
-    await passUntil(stack, "both are lowered", ({ inSync }) => inSync);
+    await passUntil(stack, "both are downgraded", ({ inSync }) => inSync);
     const image = ["spec", "template", "spec", "containers", 0, "image"];
     expect(valueAt(await admin().get(targetIn(namespace, target)), ...image)).toBe("db:1.0.0");
   });

@@ -62,7 +62,10 @@ describeReal("Downgrades", () => {
     await stack.until("both run", ({ inSync }) => inSync);
     const mark = await auditMark();
     const next = await stack.commit(workloads("1.0.0"));
-    await stack.until("both run the lower", (status) => status.inSync && status.revision === next);
+    await stack.until(
+      "both run the lower version",
+      (status) => status.inSync && status.revision === next,
+    );
     expect((await rolloutScenario(stack, mark)).slice(0, 4)).toEqual([
       "api written",
       "a pod of api gone",
@@ -74,7 +77,7 @@ describeReal("Downgrades", () => {
   test.each(
     sampleRows(
       [
-        ["found by a dry run before anything is lowered", { preflight: true, lowered: [] }],
+        ["found by a dry run before anything is downgraded", { preflight: true, lowered: [] }],
         ["found by its write", { preflight: false, lowered: [`traces ${OLD}`, `ui ${OLD}`] }],
       ],
       ([, { preflight }]) => preflight,
@@ -121,7 +124,7 @@ describeReal("Downgrades", () => {
   );
 });
 
-/** Two pods each, which take a while to stop. */
+/** The Deployments `db` and its dependent `api`, each with two pods that take 1.2 s to stop. */
 function workloads(version: string): Files {
   const [db, api] = ["db", "api"].map((name) =>
     deployment(name, {

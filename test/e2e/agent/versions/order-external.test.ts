@@ -88,7 +88,7 @@ describeReal("targets outside the cluster", () => {
       ({ fails }) => fails === "401",
     ),
   )(
-    "$fails holds with ExternalUnreachable, and no credential is leaked",
+    "a failed query ($fails) holds with ExternalUnreachable, and no credential is leaked",
     async ({ handle, ca, allow, have }) => {
       const { stack, server } = await openFixture({ ca, allow });
       server.handle = handle ?? respondWithVersion(NEW);
@@ -231,7 +231,7 @@ function kibanaFiles(version: string): ReturnType<typeof manifestFiles> {
   return manifestFiles(elasticObject("Kibana", { name: "ui" }, spec));
 }
 
-/** A ConfigMap beside Kibana. */
+/** An unrelated ConfigMap, which a test edits to cause drift. */
 function settings(): JsonObject {
   return {
     apiVersion: "v1",
@@ -253,7 +253,7 @@ function heldBy(stack: TestStack): readonly string[] {
   return blockersOf(stack, idOf(stack));
 }
 
-/** Git's version was applied. */
+/** Whether Kibana is applied at the latest commit and declares this version. */
 function isAt(stack: TestStack, version: string): boolean {
   const object = stack.object(idOf(stack));
   return object?.appliedRevision === stack.stack.source.tip && object.version.declared === version;

@@ -19,7 +19,7 @@ const NOTHING = "NothingRuns: it is scaled to 0; gates use the version in its li
 
 describeReal("Targets that are scaled to zero", () => {
   test.each(sampleRows(["Deployment", "StatefulSet"], (kind) => kind === "StatefulSet"))(
-    "a %s with no replicas counts at its live spec's version, and the status reports that nothing runs",
+    "a %s with no replicas gates by the version in its live spec, and the status reports that nothing runs",
     async (kind) => {
       const stack = await openTestStack();
       const { namespace } = stack;
@@ -78,7 +78,7 @@ interface Size {
   readonly replicas: number;
 }
 
-/** A database whose pods take a while to stop, and what comes after it. */
+/** A database whose pods take 3 s to stop, and its dependent `api`. */
 function pair(kind: string, size: Size): readonly [JsonObject, JsonObject] {
   const spec = { template: template("api", size.version) };
   const after = { "lockstep.dev/after": `${kind}.apps/db@lockstep` };

@@ -10,7 +10,7 @@ const SCENARIOS = sampleSeeds().map((seed) => {
 });
 
 describeReal("Random version scenarios", () => {
-  // They mostly wait for pods.
+  // The scenarios mostly wait for pods.
   describe.concurrent("run concurrently", () => {
     test.for(SCENARIOS)(
       "seed %i on the real server: %s",

@@ -26,7 +26,7 @@ function explainMismatch(
     return `wants 9.${object.version}.0 instead of 9.${wanted.version}.0`;
   }
   if (object.size !== wanted.size) return `wants ${object.size} pods instead of ${wanted.size}`;
-  if (object.isMarked) return "keeps what somebody else added";
+  if (object.isMarked) return "still has a foreign edit";
   if (hasHiddenPods(object)) return isSettled(object) ? undefined : "is not settled";
   const pods = history.podsAt(object.name, Number.POSITIVE_INFINITY);
   const versions = pods.map(({ version }) => `9.${version}.0`).toSorted();

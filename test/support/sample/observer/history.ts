@@ -95,9 +95,9 @@ export class History {
   }
 
   /**
-   * The operator reports the lowest running version immediately, but the highest only when the
-   * rollout ends. Until then, a pod may run any version that was requested since the object last
-   * settled.
+   * The version range of an object without visible pods. The operator reports the lowest running
+   * version immediately, but the highest only when the rollout ends. Until then, a pod may run any
+   * version that was requested since the object last settled.
    */
   #hiddenAt(object: Observation, revision: number): Running {
     const observations = this.observationsOf(object.name).filter(
@@ -119,7 +119,7 @@ export class History {
   }
 }
 
-/** The Elastic kinds have no visible pods, only a status. */
+/** Whether the object is of an Elastic kind, which has no visible pods, only a status. */
 export function hasHiddenPods({ kind }: Observation): boolean {
   return kind !== "Deployment" && kind !== "StatefulSet";
 }

@@ -61,7 +61,7 @@ export interface Observation {
   readonly isMarked: boolean;
   /** The names of its lockstep targets. */
   readonly targets: readonly string[];
-  /** The commit that it carries. */
+  /** The commit in its `lockstep.dev/revision` annotation. */
   readonly commit: string;
   readonly generation: number;
   readonly observedGeneration: number;

@@ -50,7 +50,7 @@ export function checkWrites(evidence: Evidence): CheckResult {
       const request = findRequest(evidence.requests, before, after);
       if (request === undefined) {
         if (!evidence.foreign.has(after.revision)) {
-          faults.push(`${describeWrite(after)}: nobody wrote it`);
+          faults.push(`${describeWrite(after)}: no known writer`);
         }
         continue;
       }
@@ -91,7 +91,7 @@ function checkWrite(write: Write, evidence: Evidence): readonly Finding[] {
 }
 
 /**
- * Before an upgrade, each target must run at least that version everywhere, and must have observed
+ * Checks an upgrade: each target must run at least that version everywhere, and must have observed
  * its spec.
  */
 function checkUpgrade(write: Write, evidence: Evidence): readonly Finding[] {
@@ -103,7 +103,7 @@ function checkUpgrade(write: Write, evidence: Evidence): readonly Finding[] {
     const isSeen = states.some(({ object }) => object !== undefined && isSettled(object));
     return isSeen || !mustSettle(target, write, evidence)
       ? undefined
-      : `goes before ${target} has seen what was asked of it`;
+      : `is written before ${target} has observed its spec`;
   });
 }
 
@@ -125,7 +125,7 @@ function mustSettle(
 }
 
 /**
- * Before a downgrade, no dependent may run a higher version. Dependents are found in live objects
+ * Checks a downgrade: no dependent may run a higher version. Dependents are found in live objects
  * and in Git.
  */
 function checkDowngrade(write: Write, evidence: Evidence): readonly Finding[] {

@@ -29,7 +29,7 @@ function countReads({ cluster }: FakeRestartStack, name: string): number {
   return cluster.requests.filter((line) => line === `read Secret/shop/${name}`).length;
 }
 
-/** Fails gets of one Secret. Lists and watches still work. */
+/** Makes gets of one Secret fail. Lists and watches still work. */
 function forbidReads({ cluster }: FakeRestartStack, name: string): void {
   cluster.onRequest = (line) => {
     if (line === `read Secret/shop/${name}`) throw new ClusterError("forbidden", "no permission");
@@ -258,7 +258,7 @@ describe("a Secret that cannot be read", () => {
     expect(stack.rollouts()).toBe(1);
   });
 
-  test("an optional one is reported, and not requested on every pass", async () => {
+  test("an optional Secret is reported, and not requested on every pass", async () => {
     const stack = await openRestartStack(undefined, []);
     forbidReads(stack, "late");
     await stack.commit(optionalConsumer());
