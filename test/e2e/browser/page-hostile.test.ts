@@ -15,10 +15,10 @@ describe("names and values that look like markup", () => {
   });
 
   test.each([
-    ["as the server renders them", hostilePage()],
-    ["as an update brings them", emptyPage()],
-    ["as an update brings them in place of others", inSyncPage()],
-  ])("%s: they run no script, and hide or reverse no text", async (_, first) => {
+    ["rendered by the server", hostilePage()],
+    ["added by a live update", emptyPage()],
+    ["replacing other text in a live update", inSyncPage()],
+  ])("%s: no script runs, and no text is hidden or reversed", async (_, first) => {
     const tab = await openPage(browser, first);
     await tab.page.setViewportSize(PHONE);
     tab.show(hostilePage());

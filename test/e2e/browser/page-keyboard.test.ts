@@ -4,7 +4,7 @@ import { findViolations } from "../../support/web/find-violations.ts";
 import { launchChromium, openPage } from "../../support/web/page-browser.ts";
 import { heldPage } from "../../support/web/page-documents.ts";
 
-describe("the page by keyboard", () => {
+describe("keyboard use of the status page", () => {
   let browser: Browser;
   beforeAll(async () => {
     browser = await launchChromium();

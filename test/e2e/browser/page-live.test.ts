@@ -35,7 +35,7 @@ describe("live updates of the page", () => {
     await tab.close();
   });
 
-  test("focus, an open object, a selection, scroll positions and a filter survive", async () => {
+  test("the focus, an expanded object, a selection, scroll positions and a filter survive an update", async () => {
     const tab = await open(large(0));
     const { page } = tab;
     await page.locator("label.switch", { hasText: "Ready" }).click();
@@ -118,7 +118,7 @@ describe("live updates of the page", () => {
     await tab.close();
   });
 
-  test("a lost connection is shown with the time of the last status, and is restored, also to another agent", async () => {
+  test("a lost connection is shown with the time of the last status, and the page reconnects to a restarted agent", async () => {
     const tab = await open(heldPage());
     await tab.stopServer();
     const lost = tab.page.locator('[data-connection="lost"]');
@@ -227,7 +227,7 @@ function small(...names: readonly string[]): PageDocument {
   );
 }
 
-/** A page with 500 objects, of which `moving` are rolling out. */
+/** A page with 500 objects, of which `rollingOutCount` are rolling out. */
 function large(moving: number): PageDocument {
   const { stacks } = largePage();
   const [stack] = stacks;

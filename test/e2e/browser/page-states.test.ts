@@ -28,7 +28,9 @@ const STATES: readonly (readonly [name: string, document: PageDocument, text: st
   ["hostile", hostilePage(), '<img src=x onerror="window.hacked=1">'],
 ];
 
-/** The sample has each size and each colour scheme once. */
+/**
+ * Viewports and colour schemes. The default run uses each once, and the soak run all combinations.
+ */
 const SCREENS = (
   [
     ["desktop, light", DESKTOP, "light"],
@@ -38,7 +40,7 @@ const SCREENS = (
   ] as const
 ).slice(0, suiteSize({ sample: 2, soak: 4 }));
 
-describe("the page", () => {
+describe("the status page", () => {
   let browser: Browser;
   beforeAll(async () => {
     browser = await launchChromium();
@@ -90,5 +92,5 @@ describe("the page", () => {
   });
 });
 
-/** By how much the page is wider than its window. */
+/** A script that returns how many pixels the page is wider than its window. */
 const OVERFLOW = "document.documentElement.scrollWidth - document.documentElement.clientWidth";

@@ -16,7 +16,9 @@ const LEADER = {
   stack_commit_rejected: 0,
 };
 
-/** A former leader still reports these, and they must raise no alert. */
+/**
+ * The stale metrics of a former leader, which must raise no alert. A key is `<metric> <labels>`.
+ */
 const STANDBY = {
   stack_lease_held: 0,
   stack_in_sync: 0,
@@ -24,7 +26,7 @@ const STANDBY = {
   'contested_reverts object="old"': 5,
 };
 
-/** Each alert, the minutes after which it fires, and what the leader reports meanwhile. */
+/** Each alert, the minutes after which it fires, and the leader's metrics that trigger it. */
 const CASES = [
   ["LockstepDown", 5, undefined],
   ["LockstepNoLeader", 5, { stack_lease_held: 0 }],
@@ -52,7 +54,7 @@ test("every shipped alert has a case", () => {
   expect(rules.map(({ alert }) => alert)).toEqual(CASES.map(([name]) => name));
 });
 
-test("promtool sees each alert fire alone, and not a minute early", () => {
+test("under promtool, each alert fires alone, and not a minute early", () => {
   const expr = 'count by (alertname) (ALERTS{alertstate="firing"})';
   const tests = CASES.map(([name, minutes, values]) => ({
     name,

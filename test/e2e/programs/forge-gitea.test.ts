@@ -111,7 +111,7 @@ describe("behaviour of a real Gitea", () => {
     expect(errors.map((each) => each.split(":")[0])).toEqual(["unreachable", "unreachable"]);
   });
 
-  test("a forge that is down is unreachable, and reached again when it is back", async () => {
+  test("a stopped Gitea is reported as unreachable, and works again after a restart", async () => {
     const { host, forge } = await setUp();
     await forge.findPullRequest(REQUEST);
     await host.gitea.stopServer();

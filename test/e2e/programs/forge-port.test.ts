@@ -88,14 +88,14 @@ describe.each([
     expect(await forge.findPullRequest({ head: "x", base, known: number })).toBeUndefined();
   });
 
-  test("that was opened concurrently is returned unchanged", async () => {
+  test("is returned unchanged if another client opened it first", async () => {
     const { host, repository, forge } = await setUp();
     const first = await host.open(repository).createPullRequest({ ...request(), title: "By hand" });
     const second = await forge.createPullRequest(request());
     expect(second).toEqual(first);
   });
 
-  test("gets existing and new labels in addition to its own", async () => {
+  test("gets existing and new labels, and keeps those it has", async () => {
     const { host, repository, forge } = await setUp();
     await forge.createPullRequest(request());
     await forge.addLabels(1, ["drift", "kind: report"]);
@@ -104,7 +104,7 @@ describe.each([
     expect(await host.labelsOf(repository, 1)).toEqual(["drift", "kind: report", "🚦"]);
   });
 
-  test("is changed and commented on", async () => {
+  test("can be updated and commented on", async () => {
     const { host, repository, forge } = await setUp();
     await forge.createPullRequest(request());
     await forge.updatePullRequest(1, { title: "Adopt 3 changes", body: "ünï <!-- x -->" });
@@ -132,7 +132,7 @@ describe.each([
     expect(brief(await forge.findPullRequest(request()))).toBe("2 closed Again: as *found*");
   });
 
-  test("that was merged is reported as merged, and closing it changes nothing", async () => {
+  test("is reported as merged after a merge, and closing it then changes nothing", async () => {
     const { host, repository, forge } = await setUp();
     await forge.createPullRequest(request());
     await host.merge(repository, 1);
@@ -143,7 +143,7 @@ describe.each([
     expect((await forge.findPullRequest(request()))?.state).toBe("merged");
   });
 
-  test("of a fork's branch with the same name is not ours", async () => {
+  test("from a fork is ignored, even if its branch has the same name", async () => {
     const { host, repository, forge } = await setUp();
     await host.openFromFork(repository, HEAD);
     expect(await forge.findPullRequest(request())).toBeUndefined();
@@ -176,7 +176,7 @@ describe.each([
     }
   });
 
-  test("the newest commit status of a context counts, and repeating one is not an error", async () => {
+  test("the newest commit status of a context wins, and repeating a status is not an error", async () => {
     const { host, repository, forge, commit } = await setUp();
     const context = "lockstep/demo/shop";
     const pending = { context, state: "pending", description: "holds tier 2" } as const;

@@ -46,7 +46,7 @@ describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
     );
   });
 
-  test("takes pod settings", () => {
+  test("passes pod settings to the Deployment", () => {
     const pod = { nodeSelector: { pool: "a" }, imagePullSecrets: [{ name: "b" }] };
     const env = [{ name: "NO_PROXY", value: "c" }];
     const { objects } = template({ ...helmValuesOf(SMALL), ...pod, env, replicas: 0 });

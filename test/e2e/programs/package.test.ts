@@ -16,7 +16,10 @@ const folder = await mkdtemp(join(tmpdir(), "lockstep-package-"));
 const listed = await git(ROOT, ["ls-files", "-z", "--cached", "--others", "--exclude-standard"]);
 const sources = listed.split("\0").filter((path) => path !== "" && existsSync(join(ROOT, path)));
 
-/** An install from Git also installs every development dependency and builds, so only the soak run has one. */
+/**
+ * The install methods. Only the soak run installs from Git, which also installs every development
+ * dependency and builds.
+ */
 const INSTALLS = IS_SOAK ? ["tarball", "git"] : ["tarball"];
 
 beforeAll(async () => {
@@ -35,7 +38,10 @@ beforeAll(async () => {
 }, 230_000);
 afterAll(async () => rm(folder, { recursive: true, force: true }));
 
-/** With the project's lock file, npm finds every dependency in the cache that `npm ci` filled. */
+/**
+ * Installs the package offline. With the project's lock file, npm finds every dependency in the
+ * cache that `npm ci` filled.
+ */
 async function install(name: string, spec: string): Promise<void> {
   const cwd = join(folder, name);
   await mkdir(cwd);
@@ -53,7 +59,7 @@ async function installedFiles(name: string): Promise<string[]> {
 }
 
 test.each(INSTALLS)(
-  "the %s install holds the program and its data, but no source or test",
+  "the %s install contains the program and its data, but no source or test",
   async (name) => {
     const files = await installedFiles(name);
     const data = sources.filter(

@@ -166,7 +166,7 @@ describe("a signed commit", () => {
     expect((await check).stdout).toMatch(/^Good "git" signature with ED25519 key/);
   });
 
-  test("has the configured trailers after its own", async () => {
+  test("has the configured trailers after Lockstep's trailer", async () => {
     const { folder: repository } = await fixture.makeRepository();
     const committer = { ...COMMITTER, trailers: ["Skip-CI: true", "Team: shop"] };
     const reportBranch = openReportBranch(

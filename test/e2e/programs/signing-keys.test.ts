@@ -21,8 +21,8 @@ async function refusal(path: string): Promise<string> {
   return message.replace(`the signing key ${path} `, "… ");
 }
 
-describe("a key that cannot sign", () => {
-  test("with a passphrase, in each form", async () => {
+describe("an unusable signing key", () => {
+  test("a key with a passphrase is rejected, in each format", async () => {
     const keys = [
       await makeSshKey(folder, ["-t", "ed25519", "-a", "2"], { passphrase: "hunter2" }),
       await makeSshKey(folder, ["-t", "rsa", "-b", "1024", "-m", "PKCS8"], {
@@ -37,7 +37,7 @@ describe("a key that cannot sign", () => {
     );
   });
 
-  test("which is the public one, in each form", async () => {
+  test("a public key is rejected, in each format", async () => {
     const { path } = await makeSshKey(folder, ["-t", "ed25519", "-a", "3"]);
     const pem = join(folder, "public.pem");
     await writeFile(
@@ -49,7 +49,7 @@ describe("a key that cannot sign", () => {
     expect([await refusal(`${path}.pub`), await refusal(pem)]).toEqual([message, message]);
   });
 
-  test("of another type", async () => {
+  test("an unsupported key type is rejected", async () => {
     const path = join(folder, "ed448");
     const { privateKey } = generateKeyPairSync("ed448");
     await writeFile(path, privateKey.export({ type: "pkcs8", format: "pem" }));
@@ -59,22 +59,26 @@ describe("a key that cannot sign", () => {
   });
 
   test.each([
-    ["empty", "", "is not an OpenSSH or PKCS#8 private key"],
-    ["of PuTTY", "PuTTY-User-Key-File-3: ssh-ed25519\n", "is not an OpenSSH"],
-    ["of OpenPGP", "-----BEGIN PGP PRIVATE KEY BLOCK-----\n", "is not an OpenSSH"],
-    ["cut PEM", "-----BEGIN PRIVATE KEY-----\nMC4CAQ\n-----END PRIVATE KEY-----\n", "is corrupt"],
+    ["an empty file", "", "is not an OpenSSH or PKCS#8 private key"],
+    ["a PuTTY key", "PuTTY-User-Key-File-3: ssh-ed25519\n", "is not an OpenSSH"],
+    ["an OpenPGP key", "-----BEGIN PGP PRIVATE KEY BLOCK-----\n", "is not an OpenSSH"],
     [
-      "other bytes",
+      "a truncated PEM key",
+      "-----BEGIN PRIVATE KEY-----\nMC4CAQ\n-----END PRIVATE KEY-----\n",
+      "is corrupt",
+    ],
+    [
+      "a corrupt OpenSSH key",
       "-----BEGIN OPENSSH PRIVATE KEY-----\nAAAA\n-----END OPENSSH PRIVATE KEY-----\n",
       "is corrupt",
     ],
-  ])("%s", async (what, text, message) => {
+  ])("%s is rejected", async (what, text, message) => {
     const path = join(folder, what);
     await writeFile(path, text);
     expect(await refusal(path)).toContain(`no-signature: … ${message}`);
   });
 
-  test("that is truncated or altered gives an error or a signature, never an internal error", async () => {
+  test("a truncated or altered key gives a source error or a signature, never an internal error", async () => {
     const { path } = await makeSshKey(folder, ["-t", "ecdsa", "-b", "384", "-a", "4"]);
     const [first = "", ...lines] = (await readFile(path, "utf8")).trim().split("\n");
     const bytes = Buffer.from(lines.slice(0, -1).join(""), "base64");
@@ -97,7 +101,7 @@ describe("a key that cannot sign", () => {
     expect(outcomes).toEqual(new Set(["SourceError", "signed"]));
   });
 
-  test("that is missing or is a folder is reported, and works once it exists", async () => {
+  test("a missing file or a folder is reported, and signing works once the key exists", async () => {
     const path = join(folder, "later");
     const sign = openCommitSigner(path);
     expect(await refusal(path)).toBe(

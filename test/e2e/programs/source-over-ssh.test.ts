@@ -13,7 +13,7 @@ import { generateSshKey, type SshServer, startSshServer } from "../../support/gi
 import { freePorts } from "../../support/real/free-ports.ts";
 import { programPath } from "../../support/real/programs.ts";
 
-/** Reads the request and never answers; ends when the client disconnects. */
+/** A login script that reads the request, never responds, and exits when the client disconnects. */
 const HANG = "cat >/dev/null; exit";
 
 let server: SshServer;
@@ -183,7 +183,7 @@ test.each([
   expect(error).not.toContain("\n");
 });
 
-test("tells a missing repository from an empty one", async () => {
+test("distinguishes a missing repository from an empty one", async () => {
   const { url } = await fixture.makeRepository();
   expect(await errorOf(fixture.openSource(url).findTip())).toMatch(/^no-such-branch: .*is empty/);
   expect(await errorOf(fixture.openSource(`${url}/missing`).findTip())).toMatch(/^not-found: /);
@@ -221,7 +221,7 @@ test.each([{ idleTimeoutMs: 800 }, { shortTimeoutMs: 800 }])(
   },
 );
 
-test("a server that never greets times out", async () => {
+test("a server that sends no SSH banner times out", async () => {
   const [port] = await freePorts(1);
   const silent = createServer((socket) => socket.resume()).listen(port, "127.0.0.1");
   onTestFinished(() => void silent.close());
@@ -232,7 +232,7 @@ test("a server that never greets times out", async () => {
   expect(await errorOf(source.findTip())).toMatch(/^timed-out: .*banner/);
 });
 
-test("closing the source ends a hanging request", async () => {
+test("closing the source aborts a hanging request", async () => {
   const marker = join(fixture.root, "logged-in");
   await server.intercept(`touch ${marker}; ${HANG}`);
   const source = fixture.openSource(shop.url);

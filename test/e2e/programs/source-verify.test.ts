@@ -15,7 +15,10 @@ type Format = "ssh" | "openpgp";
 let fixture: ServedFixture;
 let home: string;
 let sshKey: string;
-/** Both formats in one file, each with another key before the one that signs. */
+/**
+ * The keys file's content: SSH and OpenPGP keys, each format with an unrelated key before the
+ * signer's.
+ */
 let trusted: string;
 
 function gpg(...args: string[]): string {
@@ -77,7 +80,7 @@ async function open(url: string, keys = trusted, options = {}): Promise<SourcePo
 
 describe.each(["ssh", "openpgp"] as const)("%s signatures", (format) => {
   test.each(["folder", "url"] as const)(
-    "by %s, no read returns an unsigned commit",
+    "every read of an unsigned commit fails (repository opened by %s)",
     async (place) => {
       const repository = await signed(format);
       const source = await open(repository[place]);
@@ -114,7 +117,7 @@ describe.each(["ssh", "openpgp"] as const)("%s signatures", (format) => {
     expect(await errorOf(source.findTip())).toMatch(/^unverified-commit: /);
   });
 
-  test("a missing program is an error that says how to install it", async () => {
+  test("a missing program is reported with its install command", async () => {
     const source = await open((await signed(format)).folder, trusted, { searchPath: "" });
     expect(await errorOf(source.findTip())).toMatch(/^program-missing: .*apt-get install/);
   });

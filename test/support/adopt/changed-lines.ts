@@ -103,7 +103,8 @@ export function changedLines(before: string, after: string): Lines {
 }
 
 /**
- * Ignores a trailing comma, which a flow collection gains or loses when its last member changes.
+ * Compares two lines, ignoring a trailing comma, which a flow collection gains or loses when its
+ * last member changes.
  */
 function isSame(old: string | undefined, now: string | undefined): boolean {
   return (

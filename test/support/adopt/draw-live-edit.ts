@@ -115,7 +115,10 @@ function drawChange(draw: Draw, here: Json, place: Place): Edit | undefined {
   return { steps, path, live };
 }
 
-/** Excludes a list item's name, because it identifies the item. */
+/**
+ * The keys or indexes below a value that can be edited. A list item's name is excluded, because it
+ * identifies the item.
+ */
 function stepsBelow(here: Json, { isItem }: Place): readonly Step[] {
   if (!isJsonObject(here)) return keyedItems(here);
   return Object.keys(here).filter((key) => !isItem || key !== "name");

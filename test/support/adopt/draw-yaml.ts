@@ -1,9 +1,12 @@
 import * as fc from "fast-check";
 
-/** Draws one value after the other, as fast-check's `gen` does. */
+/** fast-check's `gen` function, which draws one random value per call. */
 export type Draw = fc.GeneratorValue;
 
-/** A text of several manifests in every style that people write: comments, anchors, merges, brackets, blocks, quotes. */
+/**
+ * Generates up to three manifests in mixed YAML styles: comments, anchors, merge keys, flow style,
+ * block scalars and quotes.
+ */
 export function drawYaml(draw: Draw): string {
   const count = draw(fc.integer, { min: 1, max: 3 });
   const documents = Array.from({ length: count }, (_, index) => drawDocument(draw, index));
@@ -23,12 +26,13 @@ interface Pen {
   readonly draw: Draw;
   /** Anchors whose nodes are complete, so that aliases can refer to them. */
   readonly anchors: { readonly name: string; readonly isMap: boolean }[];
+  /** The indentation of a list's dashes below its key. */
   readonly dash: number;
   readonly indent: number;
   anchorCount: number;
 }
 
-/** A value: the text after its key or dash, and the lines below. */
+/** A generated YAML value: the text after its key or dash, and the lines below. */
 interface Drawn {
   readonly beside: string;
   readonly below: readonly string[];
@@ -59,6 +63,7 @@ function drawDocument(draw: Draw, index: number): string {
   return `${list.join("\n")}\n`;
 }
 
+/** Returns true once in `outOf` draws. */
 function chance(draw: Draw, of: number): boolean {
   return draw(fc.nat, { max: of - 1 }) === 0;
 }
@@ -108,7 +113,7 @@ function memberLines(pen: Pen, key: string, depth: number): readonly string[] {
   return [`${key}:${beside === "" ? "" : ` ${beside}`}${behind(pen)}`, ...moved(below, columns)];
 }
 
-/** Most lists have items with names, some have scalars. */
+/** Draws a block list, whose items are either maps with a name or scalars. */
 function listLines(pen: Pen, depth: number): readonly string[] {
   const count = pen.draw(fc.integer, { min: 1, max: 3 });
   const isKeyed = pen.draw(fc.boolean);
@@ -133,6 +138,7 @@ function drawValue(pen: Pen, depth: number): Drawn {
   return { ...drawn, beside: `&${name} ${drawn.beside}`.trimEnd() };
 }
 
+/** Draws a value without an anchor. `kind` is 0-3 scalar, 4 block text, 5-6 flow, 7-8 list, else map. */
 function plainValue(pen: Pen, kind: number, depth: number): Drawn {
   if (kind <= 3) return inline(drawScalar(pen));
   if (kind === 4) return drawBlockText(pen);

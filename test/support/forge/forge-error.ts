@@ -9,9 +9,9 @@ export async function forgeErrorOf(work: Promise<unknown>, secret: string): Prom
     await work;
   } catch (error) {
     const told = inspect(error, { depth: 20, showHidden: true });
-    if (told.includes(secret)) throw new Error("the error tells the secret", { cause: error });
+    if (told.includes(secret)) throw new Error("the error contains the secret", { cause: error });
     if (error instanceof ForgeError) return error;
     throw error;
   }
-  throw new Error("was not refused");
+  throw new Error("the call did not fail");
 }

@@ -24,7 +24,7 @@ interface ForgeOptions {
 /** A real or mock forge, with the actions of its users. */
 export interface ForgeFixture {
   readonly token: string;
-  /** Opens the port as the product does. It is closed with the fixture. */
+  /** Opens the real forge adapter for a repository. It is closed with the fixture. */
   open(repository: string, options?: ForgeOptions): ForgePort;
   /** Creates a repository with `main`, and returns its path. */
   makeRepository(): Promise<string>;
@@ -37,14 +37,14 @@ export interface ForgeFixture {
   openFromFork(repository: string, branch: string): Promise<void>;
   commentsOf(repository: string, number: number): Promise<readonly string[]>;
   labelsOf(repository: string, number: number): Promise<readonly string[]>;
-  /** `context state description`, newest first. */
+  /** A commit's statuses as `context state description`, newest first. */
   statusesOf(repository: string, commit: string): Promise<readonly string[]>;
   close(): Promise<void>;
 }
 
 export interface MockForgeFixture extends ForgeFixture {
   readonly forge: MockForge;
-  /** The repository as the forge keeps it. */
+  /** Returns the mock's record of a repository. */
   find(repository: string): MockRepository;
 }
 
@@ -154,7 +154,7 @@ let workerGitea: Promise<Gitea> | undefined;
 async function sharedGitea(): Promise<Gitea> {
   workerGitea ??= startGitea();
   const gitea = await workerGitea;
-  // A test that failed during an outage has left it stopped.
+  // Restarts the server, in case a test failed while it was stopped.
   await gitea.startServer();
   return gitea;
 }

@@ -16,7 +16,7 @@ export interface GiteaUser {
   readonly token: string;
 }
 
-/** A repository and the branch that it was made with. */
+/** A newly created repository. */
 export interface GiteaRepository {
   /** `owner/name` */
   readonly path: string;
@@ -38,7 +38,10 @@ export class GiteaClient {
     this.token = token;
   }
 
-  /** @throws with the response text for any status other than 2xx. */
+  /**
+   * Sends an API request and returns its JSON response.
+   * @throws with the response text for any status other than 2xx.
+   */
   async ask(
     method: "GET" | "POST" | "PATCH" | "PUT" | "DELETE",
     path: string,
@@ -57,7 +60,7 @@ export class GiteaClient {
     return isJsonObject(value) || isJsonList(value) ? value : null;
   }
 
-  /** A repository with one commit on `main`. */
+  /** Creates a repository with one commit on `main`. */
   async makeRepository(name: string, options: JsonObject = {}): Promise<GiteaRepository> {
     const made = { name, auto_init: true, default_branch: "main", ...options };
     await this.ask("POST", "/user/repos", made);

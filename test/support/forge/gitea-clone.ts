@@ -10,8 +10,8 @@ export interface GiteaClone {
   /** Fetches all branches, then runs git in the clone. */
   git(args: readonly string[]): Promise<string>;
   /**
-   * Commits on top of the branch and pushes. With `from`, it force-pushes a commit on that parent,
-   * or on `none`.
+   * Commits on top of the branch and pushes. With `from`, force-pushes a commit with that parent,
+   * or a root commit for `"none"`.
    */
   push(branch: string, files: Files, from?: string): Promise<string>;
   /** Deletes a branch on the server. */

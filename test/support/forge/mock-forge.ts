@@ -32,7 +32,7 @@ interface MockStatus {
 export interface MockRepository {
   readonly id: number;
   readonly path: string;
-  /** Branch to commit. */
+  /** The tip commit of each branch. */
   readonly branches: Map<string, string>;
   readonly pulls: MockPull[];
   /** Newest first. */
@@ -41,7 +41,7 @@ export interface MockRepository {
 
 export interface MockRequest {
   readonly method: string;
-  /** Below the API's base. */
+  /** The path relative to the API's base. */
   readonly path: string;
   readonly query: URLSearchParams;
   readonly headers: IncomingMessage["headers"];
@@ -54,9 +54,9 @@ export interface MockResponse {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** The API of one forge. `answer` returns `undefined` for "not found". */
+/** The API of one forge. `respond` returns `undefined` for "not found". */
 export interface MockDialect {
-  /** `/api/v3` */
+  /** The API's base path, such as `/api/v3`. */
   readonly base: string;
   readonly isKnown: (headers: IncomingMessage["headers"], token: string) => boolean;
   readonly unknownToken: Json;
@@ -67,7 +67,7 @@ export interface MockDialect {
   ) => MockResponse | undefined;
 }
 
-/** Returns true if it has sent the response. */
+/** A hook that runs before the mock handles a request. Returns true if it has sent the response. */
 type Intercept = (request: IncomingMessage, response: ServerResponse) => boolean;
 
 export interface MockForge {
@@ -75,7 +75,7 @@ export interface MockForge {
   readonly caFile: string;
   readonly token: string;
   readonly repositories: MockRepository[];
-  /** `GET /repos/…`, below the API's base, oldest first. */
+  /** The requests received, oldest first, such as `GET /repos/…`. */
   readonly requests: string[];
   intercept: Intercept;
   addRepository(path: string): MockRepository;
@@ -150,7 +150,7 @@ export async function startMockForge(dialect: MockDialect, token: string): Promi
   };
 }
 
-/** A new commit on a branch. */
+/** Adds a commit to a branch, and returns its id. */
 export function pushTo({ id, branches }: MockRepository, branch: string): string {
   const seed = `${id} ${branch} ${branches.get(branch) ?? ""}`;
   const commit = createHash("sha1").update(seed).digest("hex");

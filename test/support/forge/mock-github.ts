@@ -14,7 +14,7 @@ import {
 } from "./mock-forge.ts";
 
 /**
- * A GitHub Enterprise Server, as far as a pull request needs it.
+ * A mock of the GitHub Enterprise Server endpoints for pull requests and commit statuses.
  * @see https://docs.github.com/en/rest/pulls/pulls
  * @see https://docs.github.com/en/rest/commits/statuses
  */
@@ -114,7 +114,10 @@ function openPull(body: JsonObject, repository: MockRepository): MockResponse {
   return { status: 201, json: show(pull, repository) };
 }
 
-/** `head` must be `owner:branch`. GitHub ignores any other form. */
+/**
+ * Lists pull requests. As on GitHub, the `head` filter is ignored unless it has the form
+ * `owner:branch`.
+ */
 function listPulls(request: MockRequest, repository: MockRepository): MockResponse {
   const { query } = request;
   const [owner = ""] = repository.path.split("/");
@@ -126,7 +129,7 @@ function listPulls(request: MockRequest, repository: MockRepository): MockRespon
     .filter((each) => each.base === (query.get("base") ?? each.base))
     .filter((each) => state === "all" || (each.state === "open") === (state === "open"))
     .toReversed();
-  // A list has no `merged`.
+  // GitHub's list endpoint does not return `merged`.
   const shown = found.map((each) => ({ ...show(each, repository), merged: null }));
   return { status: 200, ...pageOf(shown, request) };
 }

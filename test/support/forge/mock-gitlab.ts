@@ -9,7 +9,7 @@ import {
 } from "./mock-forge.ts";
 
 /**
- * A GitLab below a path, as far as a merge request needs it.
+ * A mock of the GitLab endpoints for merge requests and commit statuses, served under `/gitlab`.
  * @see https://docs.gitlab.com/api/merge_requests/
  * @see https://docs.gitlab.com/api/commits/#set-commit-pipeline-status
  */
@@ -107,7 +107,10 @@ function listMerges(request: MockRequest, repository: MockRepository): MockRespo
   return { status: 200, ...pageOf(found, request) };
 }
 
-/** There is one unfinished status per name, and its state only moves forward. */
+/**
+ * Sets a commit status. As on GitLab, each name has at most one pending status, which cannot be set
+ * to pending again.
+ */
 function setStatus(commit: string, body: JsonObject, repository: MockRepository): MockResponse {
   if (![...repository.branches.values()].includes(commit)) {
     return { status: 404, json: { message: "404 Commit Not Found" } };

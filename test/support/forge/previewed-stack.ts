@@ -6,7 +6,9 @@ import { pathWith } from "../real/programs.ts";
 import { eventually } from "../runner/eventually.ts";
 import { type GiteaFixture } from "./forge-fixture.ts";
 
-/** The built agent with previews on, for a new repository at Gitea that sends it webhooks. */
+/**
+ * Sets up the built agent with previews enabled, and a new Gitea repository that sends it webhooks.
+ */
 export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObject = {}) {
   const { gitea, token } = fixture;
   const person = gitea.admin;
@@ -44,7 +46,7 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
     what: string,
     check: () => Promise<Value | undefined | false>,
   ): Promise<Value> {
-    // Longer than the minute for which the publisher backs off after a failed request.
+    // The timeout exceeds the publisher's one-minute backoff after a failed request.
     return eventually(what, check, { timeoutMs: 120_000 }).catch((error) => {
       throw new Error(`${error.message}\n${agent?.said().slice(-4000)}`);
     });
@@ -61,7 +63,7 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
       agent = spawnLockstep(["run"], options);
     },
     run: async (...args: string[]) => lockstep(args, options),
-    /** Since the last start. */
+    /** Counts the previews rendered since the agent last started. */
     countRenders: () => (agent?.said() ?? "").split("rendering a pull request preview").length - 1,
     synced: async (revision: string) =>
       until("the commit is rolled out", async () => {

@@ -36,7 +36,7 @@ export interface GitFixture {
   readonly root: string;
   /** The server, if the repositories are served over HTTPS. */
   readonly server?: GitServer;
-  /** A new bare repository, and the `url` that names it. */
+  /** Creates a bare repository, and returns its folder and URL. */
   makeRepository(): Promise<{ readonly folder: string; readonly url: string }>;
   openSource(url: string, options?: OpenOptions): SourcePort;
   openLedger(url: string, options?: OpenOptions): ReportBranchPort;
@@ -48,13 +48,13 @@ export interface ServedFixture extends GitFixture {
   readonly server: GitServer;
 }
 
-/** Repositories in folders, opened as folders. */
+/** Creates a fixture whose repositories are opened as local folders. */
 export async function makeFolderFixture(): Promise<GitFixture> {
   const root = await mkdtemp(join(tmpdir(), "folder-world-"));
   return makeFixture({ name: "a folder", root, urlOf: (name) => name, config: {} });
 }
 
-/** The same repositories behind Git's HTTP server. */
+/** Creates a fixture whose repositories are served over HTTPS. */
 export async function makeServedFixture(
   options: { readonly token?: string; readonly isReadOnly?: boolean } = {},
 ): Promise<ServedFixture> {

@@ -3,10 +3,10 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ENVIRONMENT } from "../real/environment.ts";
 
-/** Path to content; a target in an object makes a symlink, `null` removes the file. */
+/** File contents by path. `{ symlink }` creates a symlink, and `null` removes the file. */
 export type Files = Readonly<Record<string, string | Buffer | { readonly symlink: string } | null>>;
 
-/** Test repositories need neither durability nor housekeeping. */
+/** The Git config of test repositories, without fsync and garbage collection for speed. */
 const BARE_CONFIG = `[core]
 \trepositoryformatversion = 0
 \tbare = true
@@ -37,7 +37,7 @@ export async function git(
   const errors: Buffer[] = [];
   child.stdout.on("data", (chunk: Buffer) => output.push(chunk));
   child.stderr.on("data", (chunk: Buffer) => errors.push(chunk));
-  // Most commands end without reading.
+  // Ignores EPIPE: most commands exit without reading stdin.
   child.stdin.on("error", () => child.stdin.destroy());
   child.stdin.end(input);
   const code = await new Promise((resolve) => {

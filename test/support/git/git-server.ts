@@ -11,15 +11,17 @@ import { ENVIRONMENT } from "../real/environment.ts";
 
 const HTTP_BACKEND = "/usr/lib/git-core/git-http-backend";
 
-/** Returns true if it has handled the request, so that Git does not see it. */
+/** A hook that runs before Git handles a request. Returns true if it has sent the response. */
 type Intercept = (request: IncomingMessage, response: ServerResponse) => boolean | Promise<boolean>;
 
 export interface GitServer {
   /** `https://localhost:<port>`; a repository `shop.git` under the root is `<url>/shop.git`. */
   readonly url: string;
-  /** PEM of the server's certificate, to be trusted. */
+  /** The path of the server's certificate, for clients to trust. */
   readonly caFile: string;
-  /** `GET /shop.git/info/refs?service=git-upload-pack`, oldest first. */
+  /**
+   * The requests received, oldest first, such as `GET /shop.git/info/refs?service=git-upload-pack`.
+   */
   readonly requests: string[];
   /** Runs before Git for each request, and may respond, delay or abort. */
   intercept: Intercept;
@@ -29,7 +31,7 @@ export interface GitServer {
 interface GitServerOptions {
   /** The folder with bare repositories. */
   readonly root: string;
-  /** If set, required as Basic credentials. */
+  /** The Basic credentials. They are required if `token` is set. */
   readonly user?: string;
   readonly token?: string;
   /** Pushes get 403. */
@@ -93,7 +95,10 @@ function isAuthorized(request: IncomingMessage, { user, token }: GitServerOption
   return request.headers.authorization === `Basic ${wanted}`;
 }
 
-/** @see https://git-scm.com/docs/git-http-backend */
+/**
+ * Passes a request to Git's CGI backend.
+ * @see https://git-scm.com/docs/git-http-backend
+ */
 function runBackend(
   options: GitServerOptions,
   asked: { readonly request: IncomingMessage; readonly body: Buffer },

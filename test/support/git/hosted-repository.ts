@@ -12,7 +12,7 @@ import { type GitServer, startGitServer } from "./git-server.ts";
  */
 export const HOSTS = ["a folder", "an https server"] as const;
 
-/** Looks like a token, so that a test can search for it wherever the agent writes. */
+/** The server's token. It is distinctive, so that tests can search the agent's output for it. */
 export const GIT_TOKEN = "t0ken-of-the-git-server";
 
 /** A new bare repository. Tests change it directly in its folder. */
@@ -21,7 +21,10 @@ export interface HostedRepository {
   readonly source: WrittenSource;
   /** `undefined` for a folder. */
   readonly server: GitServer | undefined;
-  /** Pushes are refused by a `pre-receive` hook that prints this, until it is called with `undefined`. */
+  /**
+   * Installs a `pre-receive` hook that rejects pushes with this message. `undefined` removes the
+   * hook.
+   */
   refusePushes(words: string | undefined): Promise<void>;
 }
 

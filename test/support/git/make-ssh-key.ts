@@ -7,12 +7,15 @@ const run = promisify(execFile);
 
 /** A key pair from ssh-keygen, with an allowed-signers file for `git verify-commit`. */
 export interface SshKeyFile {
-  /** Of the private key. */
+  /** The path of the private key. */
   readonly path: string;
   readonly allowedSigners: string;
 }
 
-/** @param options Of `ssh-keygen`: `-t ed25519`. */
+/**
+ * Generates a key pair, and adds it to the folder's allowed-signers file.
+ * @param options Arguments for `ssh-keygen`, such as `-t ed25519`.
+ */
 export async function makeSshKey(
   folder: string,
   options: readonly string[],

@@ -10,7 +10,7 @@ import { git } from "./git-repository.ts";
 
 /** The content of a stack's report branch, read with git. */
 export interface ReportBranchContent {
-  /** Ids, oldest first. Empty when there is no such branch. */
+  /** Commit ids, oldest first. Empty if the branch does not exist. */
   readonly commits: readonly string[];
   /** Whole messages, oldest first. */
   readonly messages: readonly string[];

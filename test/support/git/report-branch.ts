@@ -7,7 +7,7 @@ import { git } from "./git-repository.ts";
 export const BRANCH = "lockstep/demo/shop";
 export const PATH = "drift-reports/demo/shop.md";
 
-/** Fires timers at once, so retries do not wait. */
+/** A clock that fires timers at once, so that retries do not wait. */
 export const hurriedClock: ClockPort = {
   now: () => 1_700_000_000_000,
   after: (_, callback) => realClock.after(0, callback),

@@ -2,7 +2,7 @@ import type { TreeEntry } from "../../../src/core/manifests/files/source-tree.ts
 import { AgentError } from "../../../src/core/model/base/errors.ts";
 import type { SourcePort } from "../../../src/ports/source-port.ts";
 
-/** `file shop/web.yaml`, sorted. */
+/** A tree as sorted lines, such as `file shop/web.yaml`. */
 export function briefTree(tree: readonly TreeEntry[]): readonly string[] {
   return tree.map(({ kind, path }) => `${kind} ${path}`).toSorted();
 }
@@ -14,7 +14,7 @@ export async function textAt(source: SourcePort, commit: string, path: string): 
   return await source.readText(entry.oid);
 }
 
-/** `code: message` of what a promise was rejected with; throws when it was not. */
+/** Returns a promise's rejection as `code: message`. Throws if the promise resolves. */
 export async function errorOf(work: Promise<unknown>): Promise<string> {
   try {
     await work;
@@ -22,5 +22,5 @@ export async function errorOf(work: Promise<unknown>): Promise<string> {
     if (error instanceof AgentError) return `${error.code}: ${error.message}`;
     throw error;
   }
-  throw new Error("was not refused");
+  throw new Error("the call did not fail");
 }

@@ -10,7 +10,7 @@ import { programPath } from "../real/programs.ts";
 
 export interface SshServer {
   readonly port: number;
-  /** Authorized, and readable by everyone like a file in a Secret volume. */
+  /** The authorized private key. It is world-readable, like a file in a Secret volume. */
   readonly sshKeyFile: string;
   readonly knownHostsFile: string;
   /** The `ssh://` URL of the repository at an absolute path. */

@@ -106,7 +106,7 @@ async function writeHooks(
     GitObjectDirectory: "$GIT_OBJECT_DIRECTORY",
     GitAlternativeObjectDirectories: "$GIT_ALTERNATE_OBJECT_DIRECTORIES",
     GitQuarantinePath: "$GIT_QUARANTINE_PATH",
-    // The two ids are numbers, so they lose their quotes.
+    // Removes the quotes around the two ids, which are numbers.
   }).replaceAll(/(?<=ID":)"([^"]+)"/g, "$1");
   for (const hook of ["pre-receive", "post-receive"]) {
     const script = `#!/bin/sh

@@ -46,7 +46,10 @@ const TEXTS: readonly [string, ...string[]] = [
 const MAPS = 14;
 const KEYS = 6;
 
-/** A stack in the styles that people write: comments, anchors, brackets, blocks, quotes, several documents, CRLF. */
+/**
+ * Manifests in mixed YAML styles: comments, anchors, flow style, block scalars, quotes, several
+ * documents and CRLF.
+ */
 export function styledFiles(): Readonly<Record<string, string>> {
   return {
     "maps/blocks.yaml": range(MAPS).map(blockMap).join("--- # next\n"),
@@ -226,7 +229,8 @@ export function drawEdits(
     if (place === undefined) break;
     const [target, steps] = place;
     const drawn = drawValue(dice, target, steps);
-    // A removed field has no manager, so the removal could not be attributed to a person.
+    // `isMapsOnly` avoids removals: a removed field has no manager, so it cannot be attributed to a
+    // person.
     edits.push({ target, steps, value: isMapsOnly ? (drawn ?? "web") : drawn });
   }
   return edits;

@@ -15,7 +15,7 @@ import type { GiteaFixture } from "../forge/forge-fixture.ts";
 import type { GiteaClient } from "../forge/gitea-client.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "./test-stack.ts";
 
-/** A pull request as a person sees it. */
+/** A pull request as Gitea's API reports it. */
 interface ShownPullRequest {
   readonly number: number;
   readonly title: string;
@@ -29,14 +29,14 @@ export interface GiteaStack {
   readonly stack: TestStack;
   /** `owner/name` */
   readonly repository: string;
-  /** The person who owns the repository. */
+  /** An API client for the repository's owner. */
   readonly person: GiteaClient;
   /** The lines of the stack's configuration. */
   readonly config: readonly string[];
   /** Replaces the agent's token. */
   setToken(token: string): Promise<void>;
   commit(files: Readonly<Record<string, string>>): Promise<string>;
-  /** The same stack with these lines of config, as after a restart of the agent. */
+  /** Reopens the stack with these lines of configuration, as after a restart of the agent. */
   reopen(lines: readonly string[]): Promise<GiteaStack>;
   /**
    * Syncs, waits for reports and pull requests to be published, and runs one more pass to update
@@ -59,7 +59,7 @@ export async function openGiteaStack(
   options: Omit<TestStackOptions, "source" | "config"> & {
     readonly lines?: readonly string[];
     readonly reports?: JsonObject;
-    /** `owner/name`; by default a new one. */
+    /** An existing repository, as `owner/name`. By default a new one is created. */
     readonly at?: string;
     /** A proxy for Git requests, in place of Gitea's own address. */
     readonly through?: string;

@@ -40,7 +40,10 @@ export const EDGES: PageStack["edges"] = [
   pageEdge(WEB, SETTINGS, "exists", "association:spec.template"),
 ];
 
-/** The example's stack in five tiers, in sync but for the changes of objects by id. */
+/**
+ * The status of the example stack, in five tiers. Every object is in sync unless `changes`
+ * overrides it by id.
+ */
 export function elasticStatus(
   changes: Readonly<Record<string, Partial<ObjectStatus>>>,
   written: Partial<StackStatus> = {},

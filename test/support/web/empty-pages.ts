@@ -4,7 +4,7 @@ import { pageOf, pageStack } from "./page-builder.ts";
 
 const COMMIT = "1a2b3c4d5e6f7a8b9c0d1a2b3c4d5e6f7a8b9c0d";
 
-/** Nothing is configured. */
+/** A page without stacks. */
 export function emptyPage(): PageDocument {
   return pageOf();
 }

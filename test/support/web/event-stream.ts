@@ -1,6 +1,6 @@
 import { type ClientRequest, request } from "node:http";
 
-/** One server-sent event as it came. */
+/** One server-sent event. */
 interface ReceivedEvent {
   readonly id: string;
   readonly event: string;
@@ -11,9 +11,9 @@ export interface EventStream {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
   readonly events: readonly ReceivedEvent[];
-  /** The other side ended it. */
+  /** Whether the stream has closed. */
   readonly isEnded: () => boolean;
-  /** It ended with a complete response, not with a cut connection. */
+  /** Whether the response was complete, rather than cut off. */
   readonly isComplete: () => boolean;
   close(): void;
 }

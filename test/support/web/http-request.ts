@@ -6,7 +6,7 @@ export interface HttpResult {
   readonly body: string;
 }
 
-/** One HTTP request to this machine, on a connection of its own. */
+/** Sends one HTTP request to localhost, on a new connection. */
 export async function httpRequest(
   port: number,
   path: string,

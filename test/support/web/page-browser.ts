@@ -13,11 +13,11 @@ export interface OpenPage {
   readonly address: string;
   /** The browser's errors and warnings, in order. */
   readonly complaints: readonly string[];
-  /** Changes what the agent shows. */
+  /** Replaces the document that the server shows. */
   show(next: PageDocument): void;
-  /** Moves the server's clock, which otherwise stands still at `NOW_MS`. */
+  /** Advances the server's clock, which is otherwise fixed at `NOW_MS`. */
   advanceClock(byMs: number): void;
-  /** Ends the server, and starts another one at the same address. */
+  /** Stops the server. `startServer` starts a new one at the same address. */
   stopServer(): Promise<void>;
   startServer(): Promise<void>;
   close(): Promise<void>;
@@ -34,7 +34,10 @@ export async function launchChromium(): Promise<Browser> {
   });
 }
 
-/** A tab that an earlier test has finished with. A new tab starts a renderer process, which costs more than most tests. */
+/**
+ * One idle tab per browser, kept for reuse. A new tab starts a renderer process, which costs more
+ * than most tests.
+ */
 const idleTabs = new WeakMap<Browser, Page>();
 
 async function takeIdleTab(browser: Browser): Promise<Page | undefined> {
@@ -46,7 +49,10 @@ async function takeIdleTab(browser: Browser): Promise<Page | undefined> {
   return page;
 }
 
-/** Opens the page and waits until its script follows the events (without scripts: until it is loaded). */
+/**
+ * Opens the page, and waits until it is connected to the event stream (without scripts: until it is
+ * loaded).
+ */
 export async function openPage(
   browser: Browser,
   document: PageDocument,

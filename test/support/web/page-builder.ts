@@ -6,7 +6,7 @@ import type {
 } from "../../../src/core/report/page-document.ts";
 import { ago } from "../documents/status-builder.ts";
 
-/** A page about the stack `shop`. */
+/** A page with these stacks, for the cluster `demo`. */
 export function pageOf(...stacks: readonly PageStack[]): PageDocument {
   return { cluster: "demo", stacks };
 }
@@ -37,7 +37,7 @@ export function passRecord(written: Partial<PassRecord> = {}): PassRecord {
   };
 }
 
-/** `from` comes after `to`. */
+/** A dependency edge: `from` depends on `to`. */
 export function pageEdge(
   ...[from, to, gate, origin]: readonly [string, string, string, string]
 ): PageStack["edges"][number] {

@@ -20,7 +20,7 @@ export function inSyncPage(): PageDocument {
   return pageOf(pageStack(elasticStatus({}), { edges: EDGES, passes: HISTORY }));
 }
 
-/** An upgrade on its way: the search cluster rolls, the others wait for it. */
+/** An upgrade in progress: Elasticsearch is rolling out, and its dependents are held. */
 export function heldPage(): PageDocument {
   return pageOf(
     pageStack(

@@ -2,7 +2,7 @@ import type { PageChild, PageNode } from "../../../src/web/html/node.ts";
 import { renderHtml } from "../../../src/web/html/serializer.ts";
 import { NOW_MS } from "../documents/status-builder.ts";
 
-/** Elements that stand on a line of their own. */
+/** Elements that are rendered on their own line. */
 const BLOCKS: ReadonlySet<string> = new Set([
   "p",
   "li",
@@ -34,7 +34,7 @@ function textOf(child: PageChild): string {
   return BLOCKS.has(child.tag) ? `\n${inner}\n` : inner;
 }
 
-/** The elements with that class, in the order of the page. */
+/** The elements with the CSS class `name`, in document order. */
 export function withClass(node: PageNode, name: string): readonly PageNode[] {
   const own = (node.attributes["class"] ?? "").split(" ").includes(name) ? [node] : [];
   const inner = node.children.flatMap((child) =>

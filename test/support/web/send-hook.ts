@@ -2,7 +2,6 @@ import { createHmac } from "node:crypto";
 import { request } from "node:http";
 import type { HttpResult } from "./http-request.ts";
 
-/** Headers as the forges send them. */
 type Headers = Readonly<Record<string, string>>;
 
 export interface HookToSend {

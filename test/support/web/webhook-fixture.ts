@@ -11,12 +11,12 @@ export const HOOK_SECRET = "a secret of hooks";
 /** A webhook listener, with a record of what it did. */
 export interface WebhookFixture {
   readonly port: number;
-  /** Where the file with the secret is. */
+  /** The folder of the `secret` file. */
   readonly folder: string;
   /** The repository URLs of each accepted webhook. */
   readonly rung: (readonly string[])[];
   readonly outcomes: string[];
-  /** Each line with its fields as JSON. */
+  /** The log lines, each with its fields as JSON. */
   readonly logged: string[];
   /** The secrets that were registered for masking. */
   readonly masked: string[];
@@ -26,7 +26,10 @@ export interface WebhookFixture {
   nowMs: number;
 }
 
-/** Listens on a free port until the test ends. @param secret The text of the file with the secret, or that there is none. */
+/**
+ * Starts a webhook listener on a free port until the test ends.
+ * @param secret The content of the secret file, or `"no file"`.
+ */
 export async function openWebhookFixture(
   secret: { readonly text: string } | "no file" = { text: `${HOOK_SECRET}\n` },
 ): Promise<WebhookFixture> {

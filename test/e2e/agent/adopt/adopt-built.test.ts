@@ -29,8 +29,8 @@ const TOOLS = {
 };
 
 /**
- * A kubectl command that changes one field, with `#` for a number, and each tool's reason if it
- * cannot adopt the change.
+ * A kubectl command that changes one field (`#` stands for a number), and the expected reason for
+ * each tool that cannot adopt the change.
  */
 type Edit = readonly [command: string, reasons?: Partial<Record<keyof typeof TOOLS, string>>];
 
@@ -63,7 +63,10 @@ const REMOVALS: readonly Edit[] = [
   ['patch cm/shop-settings -p {"data":{"size":null}}'],
 ];
 
-/** Draws the edits of each round. The soak run has two, so that files are edited again. */
+/**
+ * Picks random edits for each round. The soak run has two rounds, so that edited files are edited
+ * again.
+ */
 function drawRounds(seed: number): readonly (readonly Edit[])[] {
   const rounds = [CHANGES, [...CHANGES, ...REMOVALS]].map((choices, round) => {
     const subsets = shuffledSubarray([...choices], {

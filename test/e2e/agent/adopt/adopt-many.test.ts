@@ -32,7 +32,7 @@ import { type MovableClock, movableClock } from "../../../support/time/movable-c
 
 const EVERY_MS = 1_000;
 const BATCHES = suiteSize({ sample: 1, soak: 5 });
-/** A pull request proposes at most 100 changes. */
+/** Edits per pull request. The limit is 100. */
 const EDITS = suiteSize({ sample: 20, soak: 60 });
 const ENFORCED_EDITS = 40;
 
@@ -44,7 +44,7 @@ interface Fixture extends GiteaStack {
 describeReal("Adopting many live edits through Gitea", () => {
   const gitea = useGitea();
 
-  /** Creates the objects, then continues with an agent in this mode. */
+  /** Creates the objects under `enforce`, then restarts the agent in `mode`. */
   async function open(mode: string): Promise<Fixture> {
     const clock = movableClock();
     const enforced = await openGiteaStack(gitea(), { clock });

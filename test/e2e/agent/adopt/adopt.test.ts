@@ -12,10 +12,10 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 const FILE = "shop/all.yaml";
-/** Four rounds make every kind of edit. */
+/** Four rounds cover every entry of `KUBECTL_EDITS`. */
 const ROUNDS = suiteSize({ sample: 4, soak: 6 });
 
-/** Comments, anchors, both styles and several documents, as people write them. */
+/** Manifests with comments, anchors, block and flow style, and several documents. */
 const TEXT = `# The shop.
 apiVersion: apps/v1
 kind: Deployment
@@ -62,7 +62,7 @@ spec:
       name: http # the port
 `;
 
-/** kubectl edits. `n` makes each value unique. */
+/** The kubectl arguments of each edit. `n` makes each value unique. */
 const ACTS: readonly ((n: number) => readonly string[])[] = [
   (n) => ["set", "image", "deployment/web", `web=web:1.0.${n}`],
   (n) => ["scale", "deployment/web", `--replicas=${2 + (n % 3)}`],
@@ -85,7 +85,7 @@ function argsPatch(n: number): string {
   return JSON.stringify([{ op: "replace", path, value: ["serve", `--port=${8000 + n}`, "-v"] }]);
 }
 
-/** Picks edits deterministically, in a shuffled order. */
+/** Picks an edit by seed. Consecutive seeds visit all edits in a shuffled order. */
 function actOf(seed: number): readonly string[] {
   const act = ACTS[(seed * 5) % ACTS.length];
   return act?.(seed) ?? [];
@@ -147,7 +147,10 @@ async function editAndAdopt(
   return adopted;
 }
 
-/** Under `enforce` the commit is applied: no value changes, and each object is applied once at most. */
+/**
+ * Syncs under `enforce`, and checks that no value changes and that each object is applied at most
+ * once.
+ */
 async function applyOnce(stack: TestStack): Promise<void> {
   const before = await values(stack);
   const enforcer = await openTestStack({ like: stack });
@@ -163,7 +166,7 @@ async function applyOnce(stack: TestStack): Promise<void> {
   expect(await values(stack)).toEqual(before);
 }
 
-describeReal("Adopt", () => {
+describeReal("Adopting drift into plain manifests", () => {
   test("kubectl edits are adopted without remaining drift, and enforce applies each object at most once", {
     timeout: 240_000,
   }, async () => {

@@ -15,7 +15,10 @@ metadata: { name: colours }
 data: { sky: blue }
 `;
 
-/** `reports.every` is long enough that no timer fires, so a replaced agent publishes nothing. */
+/**
+ * The value of `reports.every`. No timer fires within it, so an agent that the test has replaced
+ * publishes nothing.
+ */
 const EVERY = "5m";
 const LATER_MS = 300_000;
 

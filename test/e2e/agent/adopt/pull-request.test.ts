@@ -36,7 +36,7 @@ describeReal("A stack's pull request on Gitea", () => {
     return opened;
   }
 
-  test("under observe, an edit opens one pull request, whose merge ends the drift without a write", async () => {
+  test("under observe, an edit opens one pull request, and merging it resolves the drift without a write", async () => {
     const opened = await (await open()).reopen(["mode: observe"]);
     const { stack, person, repository } = opened;
     await opened.pass();
@@ -63,7 +63,7 @@ describeReal("A stack's pull request on Gitea", () => {
     expect(await opened.pulls()).toHaveLength(1);
 
     await edit(opened, { sky: "red" });
-    await eventually("the next edit of the same value is offered", async () => {
+    await eventually("the next edit of the same value is proposed", async () => {
       await opened.pass();
       return (await opened.pulls())[1]?.state === "open";
     });
@@ -90,7 +90,7 @@ describeReal("A stack's pull request on Gitea", () => {
     expect(await opened.pulls()).toHaveLength(1);
   });
 
-  test("a reverted edit is proposed for a week, and then closed with a comment", async () => {
+  test("a reverted edit is proposed for a week, then its pull request is closed with a comment", async () => {
     const clock = movableClock();
     const opened = await open({ clock });
     await edit(opened, { sky: "grey" });
@@ -143,7 +143,7 @@ async function later(
   clock: ReturnType<typeof movableClock>,
   ms: number,
 ): Promise<void> {
-  // A delivery still in flight would schedule the next one from the new time.
+  // Waits first, because a publish in progress would schedule the next one from the advanced time.
   await settle(opened.stack);
   clock.move(ms);
   await opened.pass();

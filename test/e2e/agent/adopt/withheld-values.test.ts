@@ -15,7 +15,9 @@ const NOTES = settings("notes", { motd: "frozen" });
 describeReal("Values withheld from reports and pull requests", () => {
   const gitea = useGitea();
 
-  /** The pull request, every commit that Lockstep pushed, and the state ConfigMap. */
+  /**
+   * Returns the pull request's body, every commit that Lockstep pushed, and the state ConfigMap.
+   */
   async function readPublished(opened: GiteaStack, title: RegExp): Promise<readonly string[]> {
     const pull = await eventually("the pull request", async () => {
       await opened.pass();
@@ -85,7 +87,7 @@ describeReal("Values withheld from reports and pull requests", () => {
     expect(opened.stack.stack.status.drift).toMatchObject([{ live: "thawed" }]);
   });
 
-  test("a Namespace that kubectl applied, as after lockstep install, is no drift and opens no pull request", async () => {
+  test("a Namespace applied by kubectl, as after lockstep install, is not drift and opens no pull request", async () => {
     const opened = await openGiteaStack(gitea());
     const target = { apiVersion: "v1", kind: "Namespace", name: `${opened.stack.namespace}-blog` };
     const { name, ...type } = target;

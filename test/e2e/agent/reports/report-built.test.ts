@@ -122,7 +122,7 @@ async function edit({ stack }: GiteaStack, name: string, data: JsonObject): Prom
   await untilSeen(stack, targetIn(stack.namespace, settings(name, {})));
 }
 
-/** The pull request, once its commit has the drift report. */
+/** Waits until the pull request includes the drift report, and returns it. */
 async function untilProposed(
   opened: GiteaStack,
 ): Promise<{ readonly title: string; readonly body: string }> {

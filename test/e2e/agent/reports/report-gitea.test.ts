@@ -176,14 +176,17 @@ describeReal("Drift reports on Gitea", () => {
   );
 });
 
-/** Alternates between racing just before the push and just before the ref advertisement. */
+/**
+ * Whether to push a competing commit before this request: the push itself in even races, the ref
+ * advertisement in odd ones.
+ */
 function isRaceRequest({ method, url = "" }: IncomingMessage, race: number): boolean {
   return race % 2 === 0
     ? method === "POST" && url.endsWith("/git-receive-pack")
     : url.includes("service=git-receive-pack");
 }
 
-/** Adds a key, and error until it is reverted and its report is pushed. */
+/** Adds a key to the ConfigMap, and waits until it is reverted and its report is pushed. */
 async function drift({ stack, clock }: ReportingStack, key: string): Promise<void> {
   const target = targetIn(stack.namespace, COLOURS);
   clock.move(EVERY_MS);
@@ -192,7 +195,7 @@ async function drift({ stack, clock }: ReportingStack, key: string): Promise<voi
   await stack.pass();
   await settle(stack);
   await eventually(`the report of ${key} is pushed`, async () => {
-    // At this rate, the agent can lose eight races in a row and then backs off.
+    // With concurrent writers, the agent can lose eight push races in a row. It then backs off.
     const error = stack.stack.errors.get("reports");
     if (error === undefined) return true;
     expect(error.code).toBe("lost-race");

@@ -19,8 +19,8 @@ import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-st
 import type { TestStack } from "../../../support/stack/test-stack.ts";
 
 /**
- * Unique random strings. `live` ones exist only in the cluster, and `inGit` ones also on the source
- * branch.
+ * Generates unique secret values and records them for the leak search. `live` values exist only in
+ * the cluster, `inGit` values also on the source branch.
  */
 class Planted {
   readonly live: Needle[] = [];
@@ -130,7 +130,10 @@ function manifestsOf(planted: Planted): readonly JsonObject[] {
   ];
 }
 
-/** Passes the token as the user name, which Gitea accepts with this password. */
+/**
+ * Returns the stack with the token as its Git user name, which Gitea accepts with the password
+ * `x-oauth-basic`.
+ */
 async function tokenAsUser(
   { stack, token }: { readonly stack: TestStack; readonly token: string },
   folder: string,
@@ -244,7 +247,7 @@ async function statusesOf({ person, repository }: GiteaStack, clone: GiteaClone)
   return reported.flat().join("\n");
 }
 
-/** Every object of these commits as text: commits, trees, files. */
+/** Every Git object reachable from `refs` as text: commits, trees and files. */
 async function objectsOf(clone: GiteaClone, refs: readonly string[]): Promise<string> {
   const ids = (await clone.git(["rev-list", "--objects", ...refs]))
     .split("\n")

@@ -23,12 +23,12 @@ const QUARTER_HOUR_MS = 900_000;
 const RETRY_MS = 30_000;
 
 /**
- * One way in which Gitea rejects reports, and its repair. `errors` lists the expected errors in the
- * status.
+ * A fault that makes Gitea reject reports, and its repair. `errors` lists the errors expected in
+ * the status.
  */
 interface Fault {
   readonly fault: string;
-  /** `pid` is the agent's, if it runs in its own process. */
+  /** Starts the fault. `pid` is the agent's process id, or 0 if the agent runs inside the test. */
   readonly begin: (outage: Outage, pid: number) => Promise<void>;
   readonly end: (outage: Outage) => Promise<void>;
   readonly errors: readonly string[];
@@ -133,7 +133,7 @@ describeReal("Report outages on Gitea", () => {
     },
   );
 
-  // This waits 30 seconds of real time for the retry.
+  // Runs only in soak, because it waits 30 seconds of real time for the retry.
   test.runIf(IS_SOAK)(
     "with a full disk the sync continues, and the same process reports once there is room",
     async () => {
@@ -149,7 +149,7 @@ describeReal("Report outages on Gitea", () => {
       );
       await untilStatus(outage, "no-work-folder");
       await limitFiles(agent.pid, "unlimited");
-      await eventually("the report is there", async () => (await commitsOf(outage)).length > 0, {
+      await eventually("the report is pushed", async () => (await commitsOf(outage)).length > 0, {
         timeoutMs: 50_000,
       });
       await untilStatus(outage, '"pullRequest"');
@@ -277,6 +277,6 @@ async function reportedBy(outage: Outage): Promise<readonly string[]> {
   ];
 }
 
-/** One commit with the whole report, and one pull request with all changes. */
+/** The expected result: one report commit and one pull request, each with all changes. */
 const ONCE = ["1 commit", "/data/sky", "1 open: Adopt 1 change"];
 const BOTH_ONCE = ["1 commit", "/data/sea", "/data/sky", "1 open: Adopt 2 changes"];

@@ -18,7 +18,7 @@ import { movableClock } from "../../../support/time/movable-clock.ts";
 const COLOURS = settings("colours", { sky: "blue" });
 const RETRY_MS = 30_000;
 
-/** One way in which a repository rejects reports, and its repair. */
+/** A fault that makes a repository reject reports, and its repair. */
 interface Fault {
   readonly fault: string;
   readonly host: (typeof HOSTS)[number];

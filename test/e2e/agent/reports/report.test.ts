@@ -61,7 +61,7 @@ async function paint(
   await stack.pass();
 }
 
-/** Runs passes without drift, and moves the clock far enough for the closing commit. */
+/** Runs passes without drift, and advances the clock until the "No drift" commit is pushed. */
 async function runUntilClosed({ stack, clock, target }: ReportingStack): Promise<void> {
   await untilSeen(stack, target);
   await passes(stack, 2);
@@ -71,7 +71,7 @@ async function runUntilClosed({ stack, clock, target }: ReportingStack): Promise
 
 describeReal("The drift report in the repository", () => {
   test.each(HOSTS)(
-    "drift makes one commit with a JSON and a Markdown report, and its end makes another (%s)",
+    "drift creates one commit with a JSON and a Markdown report, and resolving it creates another (%s)",
     async (host) => {
       const reported = await openReported(host);
       const { stack, target } = reported;
@@ -120,7 +120,7 @@ describeReal("The drift report in the repository", () => {
   );
 
   test.each(["observe", "enforce"])(
-    "repeated drift makes no second commit (mode %s)",
+    "repeated drift creates no second commit (mode %s)",
     async (mode) => {
       const enforced = await openReported("a folder");
       const clock = movableClock();
@@ -132,8 +132,7 @@ describeReal("The drift report in the repository", () => {
       expect(commits).toHaveLength(1);
 
       clock.move(EVERY_MS);
-      // `managedFields` has a resolution of one second, and the repeated drift needs a new
-      // timestamp.
+      // Waits for the next second: the repeated drift needs a new `managedFields` timestamp.
       const second = secondNow();
       await eventually("the next second", () => secondNow() > second);
       await admin().patch(
@@ -148,7 +147,7 @@ describeReal("The drift report in the repository", () => {
     },
   );
 
-  test("fifty drifts in a minute make two commits, and none is lost", async () => {
+  test("fifty drifts in a minute create two commits, and none is lost", async () => {
     const reported = await openReported("a folder");
     const { stack, clock } = reported;
     for (let round = 0; round < 10; round += 1) {
@@ -177,7 +176,7 @@ describeReal("The drift report in the repository", () => {
     );
   });
 
-  test("a running agent reports a kubectl edit, and closes the report by itself", async () => {
+  test("a running agent reports a kubectl edit, and later reports that no drift is left", async () => {
     const { folder, source } = await hostRepository("an https server");
     const stack = await openTestStack({
       repository: folder,

@@ -37,12 +37,15 @@ interface Case {
   readonly drifts?: readonly AdoptableDrift[];
   readonly files?: Files;
   readonly valuesFiles?: readonly string[];
-  /** Another stack has the same settings. */
+  /** Whether another stack has the same settings. */
   readonly hasTwin?: boolean;
   readonly isCancelled?: () => boolean;
 }
 
-/** The reasons, then each edited file with its new lines on one line. */
+/**
+ * Adopts the drifts, and returns one line: the reasons for rejections, then each edited file's path
+ * and added lines.
+ */
 async function adopt(
   file: string,
   { drifts = [SCALED], valuesFiles = ["values-prod.yaml"], files, hasTwin, ...rest }: Case,
@@ -115,7 +118,7 @@ test.each<[string, Case, string]>([
     "side-effects",
   ],
   [
-    "an image that changed in both",
+    "an image that changed in both of its containers",
     { files: SAME_IMAGE, drifts: [WEB, PROXY].map((at) => web(`${at}/image`, "proxy:2.0.0")) },
     `${PROD} newTag: 2.0.0 # pinned`,
   ],
@@ -160,7 +163,7 @@ test.each<[string, Case, string]>([
     "kustomize",
   ],
   [
-    "an overlay that is another one's base",
+    "an overlay that is another overlay's base",
     { files: { "eu/kustomization.yaml": "resources: [../prod/]\n" } },
     "shared-base",
   ],
@@ -188,7 +191,7 @@ test.each<[string, Case, string]>([
     { drifts: [web("/metadata/labels/team", "${COUNT}")] },
     "kustomize",
   ],
-  ["a value that Git has by now", { drifts: [web("/spec/replicas", 1)] }, "already"],
+  ["a value that is already in Git", { drifts: [web("/spec/replicas", 1)] }, "already"],
   ["a broken build", { files: withProd("  - path: missing.yaml\n") }, "render-failed"],
   [
     "text that ends in a line break",
@@ -200,7 +203,7 @@ test.each<[string, Case, string]>([
     },
     expect.stringMatching(/^prod.* colour: \| a b size: \| c # [^#]*$/),
   ],
-  ["a search that is over", { isCancelled: () => true }, "search-limit"],
+  ["a cancelled search", { isCancelled: () => true }, "search-limit"],
 ])("kustomize: %s", async (_, input, expected) => {
   expect(await adopt(PROD, input)).toEqual(expected);
 });
@@ -247,7 +250,11 @@ test.each<[string, Case, string]>([
     `${VALUES} extraEnv: - name: REGION value: south`,
   ],
   ["a value with two uses", { drifts: [web("/metadata/labels/stage", "test")] }, "side-effects"],
-  ["a constant of the template", { drifts: [web("/metadata/labels/team", "green")] }, "no-value"],
+  [
+    "a value hard-coded in the template",
+    { drifts: [web("/metadata/labels/team", "green")] },
+    "no-value",
+  ],
   ["defaults that other environments use", { valuesFiles: [] }, "no-values-file"],
   ["a values file of two stacks", { hasTwin: true }, "no-values-file"],
 ])("Helm: %s", async (_, input, expected) => {

@@ -113,7 +113,7 @@ test.each([">=1.40.0-0", ">= 1.21.3, < 1.22.0"])(
   },
 );
 
-test("takes the last of two keys, but rejects two objects without a separator", async () => {
+test("uses the last of two duplicate keys, but rejects two objects without a separator", async () => {
   const { files } = await renderOnce({
     ...WORDS,
     "app/templates/map.yaml": `${configMap("a", "first")}  value: last`,

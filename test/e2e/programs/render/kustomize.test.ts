@@ -64,7 +64,7 @@ test.each(["kustomize", "kubectl"] as const)(
 );
 
 test.each(["helm", "helm3"] as const)(
-  "renders helmCharts twice with %s, for the cluster",
+  "renders helmCharts twice with %s, using the cluster's capabilities",
   async (helm) => {
     const { render } = await openRenderStack({ variables: { PATH: pathWith(helm, "kustomize") } });
     const value =

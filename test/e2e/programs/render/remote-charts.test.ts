@@ -40,7 +40,7 @@ function login(
   };
 }
 
-/** `seen` has the Authorization header of each request. */
+/** Starts an HTTP server. `authorizations` records the Authorization header of each request. */
 async function serve(listener: RequestListener): Promise<{ host: string; seen: unknown[] }> {
   const seen: unknown[] = [];
   const server = createServer(listener).on("request", ({ headers }) =>
@@ -52,7 +52,7 @@ async function serve(listener: RequestListener): Promise<{ host: string; seen: u
   return { host: `127.0.0.1:${typeof address === "string" ? 0 : address?.port}`, seen };
 }
 
-/** A private repository with an index that Helm wrote. */
+/** Starts a password-protected chart repository with an index that Helm wrote. */
 async function serveRepository(
   onArchive?: (archive: Buffer) => Promise<RequestListener>,
 ): ReturnType<typeof serve> {
@@ -126,7 +126,7 @@ test("pulls dependencies and helmCharts from an OCI registry with credentials", 
   ]);
 });
 
-test("exchanges credentials for a registry token, which does not follow a redirect", async () => {
+test("exchanges credentials for a registry token, and does not send it to a redirect target", async () => {
   const archive = await packageChart("db");
   const storage = await serve((_, response) => response.end(archive));
   const layers = [
@@ -198,7 +198,7 @@ test.each<[string, string, number, RequestListener]>([
   ["drops the connection", "unreachable", 60_000, (request) => request.destroy()],
   ["answers 503", "unreachable", 60_000, (_, response) => response.writeHead(503).end()],
   ["never answers", "timed-out", 100, () => undefined],
-])("a registry that %s is %s", async (_, code, timeoutMs, listener) => {
+])("a registry that %s fails with %s", async (_, code, timeoutMs, listener) => {
   const { host } = await serve(listener);
   const rendering = renderOnce(dependingOn(`oci://${host}`), { ...login(host), timeoutMs });
   await expect(rendering).rejects.toThrow(`app/Chart.yaml:5: cannot download http://${host}/`);

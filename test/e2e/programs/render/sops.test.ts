@@ -127,7 +127,7 @@ test("names the key that is needed, and recovers when the key file is replaced",
   expect((await render(files)).objects).toMatchObject([{ kind: "ConfigMap" }]);
 });
 
-test("gives a program plaintext in shared memory, and removes it afterwards", async () => {
+test("passes plaintext to kustomize in shared memory, and removes it afterwards", async () => {
   const PATH = await folderWith({
     sops: { symlink: programPath("sops") },
     kustomize: "#!/bin/sh\npwd",
@@ -142,7 +142,7 @@ test("gives a program plaintext in shared memory, and removes it afterwards", as
   expect(existsSync(folder)).toBe(false);
 });
 
-test("decrypts a template, and runs only the actions that were not encrypted", async () => {
+test("decrypts a Helm template, and evaluates only the expressions that were not encrypted", async () => {
   const text = configMap("'{{ .Release.Name }}'", "'a{{{ .Release.Name }}'");
   const files = {
     ...chart("app", "words"),
