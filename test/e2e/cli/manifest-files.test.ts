@@ -65,6 +65,19 @@ describeReal("files of a repository", () => {
     return join(workspace.folder, "clone");
   }
 
+  test("a manifest that moves into a linked folder, then into Jsonnet, is pruned only once it is ignored", async () => {
+    await workspace.commit({ "prod/a.yaml": A, "prod/common/b.yaml": B });
+    expect(await run("sync")).toMatchObject({ code: 0 });
+    await workspace.commit({ "prod/common": { symlink: "../common" }, "common/b.yaml": B });
+    expect(await run("sync")).toMatchObject({ code: 0 });
+    await workspace.commit({ "common/b.yaml": null, "common/main.jsonnet": "import 'b'" });
+    const held = await run("sync --one-pass");
+    expect(held.stdout).toContain("common/main.jsonnet was not read");
+    expect([held.code, await live()]).toEqual([1, ["a", "b"]]);
+    await workspace.commit({ "prod/.lockstepignore": "*.jsonnet" });
+    expect([(await run("sync")).code, await live()]).toEqual([0, ["a"]]);
+  });
+
   test.each(suiteSize({ sample: SHRINKING_BUILDS.slice(0, 1), soak: SHRINKING_BUILDS }))(
     "an object that a $tool no longer outputs is pruned, although its file stays",
     async ({ before, after }) => {

@@ -1,3 +1,4 @@
+import { writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
@@ -7,6 +8,7 @@ import { type ConfigChange, openWorkspace, type Workspace } from "../../support/
 import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
+import { startGitServer } from "../../support/git/git-server.ts";
 import { manifestFiles, settings, targetIn } from "../../support/manifests/kube-manifests.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
@@ -133,6 +135,20 @@ describeReal("errors from Git, the cluster and the machine", () => {
       await workspace.reset(good);
     },
   );
+
+  test("an unwritable work folder: exit code 3 and a message, not an internal error", async () => {
+    await writeFile(join(workspace.folder, "a-file"), "");
+    const server = await startGitServer({ root: workspace.folder });
+    onTestFinished(async () => server.close());
+    const source = { url: `${server.url}/repository.git`, caFile: server.caFile };
+    await workspace.configure({ agent: { workDir: "a-file/work" }, source });
+    const { code, stdout, stderr } = await lockstep(["sync"], { folder: workspace.folder });
+    expect(code).toBe(3);
+    expect(stdout).toMatch(/the work folder .*a-file\/work.*: a part of its path is a file/);
+    expect(stdout).toContain("set agent.workDir to a writable directory");
+    expect(stderr).not.toContain("internal error");
+    await workspace.configure();
+  });
 
   test.each(suiteSize({ sample: ["probes"], soak: ["page", "probes"] }))(
     "a port in use for the %s: `run` exits with 3, names the key to change, and writes nothing",

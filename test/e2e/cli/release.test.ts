@@ -73,6 +73,7 @@ describeReal("lockstep release", () => {
     await kubectl(["-n", workspace.namespace, "set", "env", "deployment/web", "A=1"]);
     expect((await run("sync")).code).toBe(0);
     await workspace.commit(offFile(WEB));
+    expect((await run("sync")).code).toBe(0);
     await kubectl(["-n", workspace.namespace, "annotate", "deployment/web", "seen=here"]);
     const before = await live(WEB);
     const pods = await workloadUids();
@@ -93,6 +94,7 @@ describeReal("lockstep release", () => {
     expect(entryOf(before, manager)).toBeDefined();
     expect(entryOf(after, manager)).toEqual(entryOf(before, manager));
 
+    expect((await run("sync")).code).toBe(0);
     await kubectl(["-n", workspace.namespace, "label", "deployment/web", "by=hand"]);
     await workspace.commit({ "deployment-web.yaml": null });
     expect((await run("sync")).code).toBe(0);
